@@ -134,9 +134,25 @@ it('a misspelt field of `tx.update` is logged', async () => {
 
 it("a misspelt field of a server's `update` is logged", async () => {
   const { world, room, logged } = await start({});
-  await world.result(room.publish(books, { key: 'a', value: { copies: 1, extra: 1 } as never }));
+  await world.result(room.publish(books, { key: 'a', value: { copies: 1 } }));
   await world.result(room.update(books, 'a', { copys: 2 } as never));
   expect(await logged('the schema lacks')).toEqual([expect.stringContaining('copys')]);
+});
+
+it("a misspelt field of a server's `publish` is logged, but no renamed or undefined one", async () => {
+  const shelves = topic('shelves', { value: z.object({ books: z.array(Book) }) });
+  const renamed = topic('renamed', { value: Book.transform(({ copies }) => ({ count: copies })) });
+  const { world, room, logged } = await start({}, [shelves, renamed]);
+  await world.result(room.publish(renamed, { value: { copies: 1 } }));
+  await world.result(room.publish(shelves, { value: { books: [], none: undefined } as never }));
+  expect(await logged('the schema lacks')).toEqual([]);
+  const misspelt = { copies: 1, titel: 'Emma' };
+  await world.result(room.publish(shelves, { value: { books: [misspelt] } }));
+  await world.result(room.publish(renamed, { value: misspelt }));
+  expect(await logged('the schema lacks')).toEqual([
+    expect.stringContaining('books.0.titel'),
+    expect.stringMatching(/renamed.*titel/),
+  ]);
 });
 
 it('a read without `await` is logged if it makes a mutation refuse', async () => {

@@ -9,6 +9,7 @@ import { decodeRecords } from '../../wire/records.ts';
 import { NO_HEADERS, type LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
+import { warnOfDroppedField } from './dropped-fields-warning.ts';
 import { ParsedJson, withNumbersOf } from './exact-numbers.ts';
 import { validate, type Candidate, type Validated } from './gate.ts';
 import { isJson, refused } from './validate-form.ts';
@@ -34,15 +35,19 @@ export function admitMessage(
   { value: given, headers: named }: Pick<OutgoingMessage<string, unknown>, 'value' | 'headers'>,
 ): MaybePromise<Accepted> {
   const record = toRecord(topic, { key, value: valueIn(given), headers: named }, true);
-  return whenKnown(record, ({ value = null, headers = NO_HEADERS }) =>
-    admitEncoded(services, {
+  return whenKnown(record, ({ value = null, headers = NO_HEADERS }) => {
+    const validated = validateEncoded(services, {
       topic: storingTopicOf(topic).name,
       room,
       key,
       value: exact(topic, given, owned(topic, value)),
       headers,
-    }),
-  );
+    });
+    return whenKnown(validated, (verdict) => {
+      if ('content' in verdict) warnOfDroppedField(services, topic, valueIn(given), verdict);
+      return acceptedIn(verdict);
+    });
+  });
 }
 
 /** The serdes of JSON and text make a new array each time. */
@@ -52,12 +57,15 @@ function owned({ value: codec }: AnyTopic, bytes: Uint8Array | null): Uint8Array
 }
 
 /** As `admitMessage`, for a value that the topic's codec has made. */
-export function admitEncoded(
+export const admitEncoded = (services: Services, write: Candidate): MaybePromise<Accepted> =>
+  whenKnown(validateEncoded(services, write), acceptedIn);
+
+function validateEncoded(
   services: Services,
   { topic, room, key, value, headers }: Candidate,
-): MaybePromise<Accepted> {
+): MaybePromise<Validated | Refused> {
   const write = { topic, room, key, value, headers, isEncoded: true };
-  return whenKnown(validate(WRITERS.app, { services, isUntimed: true }, write), acceptedIn);
+  return validate(WRITERS.app, { services, isUntimed: true }, write);
 }
 
 function acceptedIn(verdict: Validated | Refused): Accepted {

@@ -1,0 +1,43 @@
+/** The topic's codec strips unknown fields before the gate sees a value, so only the app's own object still has them. */
+import { isPlainObject } from '@odradek/client/same-value';
+import { utf8Decode } from '@odradek/protocol/core';
+import type { AnyTopic } from '../../app/rules.ts';
+import type { Services } from '../services.ts';
+import type { Validated } from './gate.ts';
+import { fieldOf } from './hidden-fields.ts';
+import { isJson } from './validate-form.ts';
+
+const PATH_LENGTH_MAX = 200;
+
+/** Usually it costs one walk over the value. It parses the stored bytes only if the schema's output lacks a field. */
+export function warnOfDroppedField(
+  { warnings }: Services,
+  topic: AnyTopic,
+  given: unknown,
+  { content, seen }: Validated,
+): void {
+  if (content.value === null || !isJson(topic) || !topic.value.format!.hasSchema) return;
+  if (firstMissing(given, seen) === undefined) return;
+  // A field that the schema renames is stored under its old name.
+  const path = firstMissing(given, JSON.parse(utf8Decode(content.value)));
+  if (path === undefined) return;
+  warnings.warn(
+    'server code or a backend has written a field that the schema lacks, which is dropped',
+    { topic: topic.name, field: path.slice(0, PATH_LENGTH_MAX) },
+    topic.name,
+  );
+}
+
+/** The path of the first field of `given` that `kept` lacks. */
+function firstMissing(given: unknown, kept: unknown): string | undefined {
+  if (given === kept || !(Array.isArray(given) || isPlainObject(given))) return undefined;
+  for (const name in given) {
+    const value = fieldOf(given, name);
+    if (value === undefined) continue;
+    const keptValue = fieldOf(kept, name);
+    if (keptValue === undefined) return name;
+    const inner = firstMissing(value, keptValue);
+    if (inner !== undefined) return `${name}.${inner}`;
+  }
+  return undefined;
+}
