@@ -83,6 +83,28 @@ it('passes on presence, rechecks and records although messages must be small', a
   await world.until(() => bob.all('denied').length === 1, 1000);
 });
 
+it('warns of each signal that is too large for the other servers', async () => {
+  const lines: string[] = [];
+  const { world, open } = await startUserWorld({
+    servers: 2,
+    sharesPartitions: false,
+    settings: { 'message.max.bytes': '3000' },
+    print: ({ text }) => void lines.push(text),
+  });
+  const [ann, bob] = [await open('ann'), await open('bob', 1)];
+  for (const page of [ann, bob]) {
+    page.send({ type: 'join', room: ROOM });
+    page.send({ type: 'presence', room: ROOM, state: '1' });
+  }
+  await world.wait(5000);
+  // The cluster refuses the first. The server then knows the limit, and does not send the second.
+  for (const count of [1, 2]) {
+    ann.send({ type: 'signal', room: ROOM, name: 'a', data: JSON.stringify('x'.repeat(4000)) });
+    await world.wait(11_000);
+    expect(lines.filter((line) => line.includes('miss a signal'))).toHaveLength(count);
+  }
+});
+
 it.each([1, 2, 3])(
   'leaves broker %i as soon as it is replaced, although it only hangs',
   async (nodeId) => {

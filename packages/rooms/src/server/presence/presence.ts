@@ -23,6 +23,8 @@ const SIGNAL_AGE_MS_MAX = 5000;
 const GATHERED_BYTES_MAX = 8 * 1024 * 1024;
 const TOO_LARGE =
   "other servers do not see a member: its presence is too large for the control topic's max.message.bytes";
+const SIGNAL_DROPPED =
+  "other servers miss a signal: the waiting signals are too large for one message, or for the control topic's max.message.bytes";
 
 export interface PresenceServices {
   readonly clock: Clock;
@@ -142,7 +144,11 @@ export class Presence {
       .toReversed()
       .filter(({ signal: { member, room, name }, size }) => {
         const kind = `${member}|${room}|${name}`;
-        if (seen.has(kind) || this.#signalCharacters + size > charactersMax) return false;
+        if (seen.has(kind)) return false;
+        if (this.#signalCharacters + size > charactersMax) {
+          this.#warnings.warn(SIGNAL_DROPPED, { room });
+          return false;
+        }
         seen.add(kind);
         this.#signalCharacters += size;
         return true;
@@ -182,8 +188,8 @@ export class Presence {
     };
   }
 
-  /** Signals are dropped. */
-  #takeBack({ members = [], resend = [], wasAlone = false }: Fields): void {
+  #takeBack({ members = [], signals = [], resend = [], wasAlone = false }: Fields): void {
+    for (const { room } of signals) this.#warnings.warn(SIGNAL_DROPPED, { room });
     for (const change of members)
       if (!this.#unsent.has(keyOf(change))) this.#unsent.set(keyOf(change), change);
     for (const server of resend) this.#resend.add(server);
