@@ -23,6 +23,12 @@ it('a broker in memory warns in production, and only there', async () => {
   expect(await warningsOf({})).toEqual([expect.stringMatching(/in memory.*`dataDir`/)]);
 });
 
+it('`console` as the logger is refused with a remedy', async () => {
+  const starting = startBroker({ logger: console as never });
+  await expect(starting).rejects.toThrow(/`logger` needs.*createNodeLogger/);
+  await expect(starting).rejects.toThrow(BrokerConfigError);
+});
+
 it('an app in place of the options is refused', async () => {
   const app = defineApp({ topics: [], authenticate() {}, rooms: { a: { read: () => true } } });
   await expect(startBroker(app as BrokerOptions)).rejects.toThrow('pass { app }');

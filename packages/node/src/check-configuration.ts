@@ -16,3 +16,11 @@ export function checkConfiguration(
     throw error instanceof RangeError ? new BrokerConfigError(error.message) : error;
   }
 }
+
+/** Only a broker needs `child`. A gateway works with `console`. */
+export function checkBrokerLogger(logger: Logger | undefined): void {
+  if (logger !== undefined && logger !== null && typeof logger.child !== 'function')
+    throw new BrokerConfigError(
+      'startBroker: `logger` needs the method `child`, which `console` lacks: pass a result of createNodeLogger from odradek/broker',
+    );
+}

@@ -11,7 +11,7 @@ import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import type { App } from '@odradek/rooms/app';
 import { DERIVED_FOLDER } from '@odradek/storage/node';
 import { BROKER_OPTIONS, type BrokerOptions } from '../broker-options.ts';
-import { checkConfiguration } from '../check-configuration.ts';
+import { checkBrokerLogger, checkConfiguration } from '../check-configuration.ts';
 import { createClientHost, type ClientTls } from '../client-host.ts';
 import { withDevConsole } from '../dev-console.ts';
 import { applyListenerFlags, type ListenerFlags } from '../listener-flags.ts';
@@ -81,6 +81,7 @@ const LOOPBACK = '127.0.0.1';
 export const startBroker = async (options: BrokerOptions = {}): Promise<EmbeddedBroker> => {
   checkConfiguration('startBroker', options, BROKER_OPTIONS);
   const { app, blobs, dataDir, host, port, httpPort, config = {}, logger } = options;
+  checkBrokerLogger(logger);
   const origin = 'startBroker';
   const entries = Object.entries(config).map(([key, value]) => ({
     key,
