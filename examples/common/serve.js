@@ -1,9 +1,11 @@
 // The web server around the broker: its address, the page, health checks and a clean stop.
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { createServer } from 'node:http';
 import express from 'express';
 import { claimDataDir, orRefuse, refuseToStart } from './startup.js';
 
+const NO_PAGE = 'The page is missing: npm run build';
 const { HOST, DATA_DIR, ORIGIN } = process.env;
 if (ORIGIN && !(/^https?:\/\/[^/]+\/?$/.test(ORIGIN) && URL.canParse(ORIGIN)))
   refuseToStart('set ORIGIN to an address without a path, such as https://app.example.org');
@@ -45,13 +47,14 @@ export async function serve(title, broker, { routes, beforeStop } = {}) {
   const server = createServer(web);
   web.get('/healthz', (_, response) => response.send('ok'));
   web.get('/readyz', async (_, response) => {
-    response.sendStatus((await broker.readiness()).isReady ? 200 : 503);
+    if (!isDevelopment && !existsSync('dist/index.html')) response.status(503).send(NO_PAGE);
+    else response.sendStatus((await broker.readiness()).isReady ? 200 : 503);
   });
   if (routes) web.use(routes);
   const vite = isDevelopment ? await import('vite') : undefined;
   const sources = await vite?.createServer({ server: { middlewareMode: true, ws: { server } } });
   web.use(sources?.middlewares ?? express.static('dist'));
-  web.get('/', (_, response) => response.status(503).send('The page is missing: npm run build'));
+  web.get('/', (_, response) => response.status(503).send(NO_PAGE));
   broker.attach(server);
   await orRefuse(() => once(server.listen(wantedPort, host), 'listening'), 'HOST and PORT');
 

@@ -121,6 +121,7 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     expect(await importNothing(app, template)).toContain('imported: 0 added');
     rmSync(join(app, 'dist'), { recursive: true });
     expect(await server.text('/')).toContain('npm run build');
+    expect((await fetch(`${server.url}/readyz`)).status).toBe(503);
     expect(await server.terminate()).toBe(0);
     expect(readdirSync(join(app, 'data'), { recursive: true }).join()).toContain(
       '.kafka_cleanshutdown',
