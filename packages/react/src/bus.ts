@@ -1,5 +1,6 @@
 import type { RoomsSnapshot, Store } from '@odradek/rooms';
 import { useEffect, useRef, useState } from 'react';
+import { warnIfConfused } from './confusion.ts';
 import { useSelected } from './store.ts';
 
 /** A result of `openRooms` or `openBus`, or of `connect` for a room server. */
@@ -66,10 +67,12 @@ const roomsOf = (snapshot: ReturnType<RoomsBus['getSnapshot']>): RoomsSnapshot |
 
 /** The connection to the room server. It is 'offline' for a bus that has none. */
 export function useConnection(bus: RoomsBus | undefined): RoomsSnapshot['connection'] {
+  warnIfConfused('useConnection', 'bus', bus);
   return useSelected(bus, (it) => roomsOf(it)?.connection ?? 'offline', 'connecting');
 }
 
 /** How many writes to rooms wait for the server. */
 export function useUnsent(bus: RoomsBus | undefined): number {
+  warnIfConfused('useUnsent', 'bus', bus);
   return useSelected(bus, (it) => roomsOf(it)?.pending ?? 0, 0);
 }

@@ -17,6 +17,7 @@ import type {
 import { pendingWrites } from '@odradek/rooms/client/pending-writes';
 import { preloadedRows, preloadedTimeline } from '@odradek/rooms/preload';
 import { useCallback, useEffect, useMemo } from 'react';
+import { warnIfConfused } from './confusion.ts';
 import { useSelected, useStore } from './store.ts';
 
 const JOINING: RoomStatus = { state: 'joining', reason: undefined };
@@ -167,6 +168,7 @@ export function usePendingWrites(
 
 /** Whether the room is joined, or why not. */
 export function useRoomStatus(room: Room | undefined): RoomStatus {
+  warnIfConfused('useRoomStatus', 'room', room);
   return useStore(room, JOINING);
 }
 

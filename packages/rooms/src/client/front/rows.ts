@@ -77,10 +77,10 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   readonly #uncorrected = new Map<string | null, CopiedRecord>();
 
   readonly get = (key: string): RoomMessage<V> | undefined =>
-    this.shown.table.entries.get(key)?.message;
+    this.shown.table.entries.get(textOf(key))?.message;
 
   readonly isPending = (key: string): boolean =>
-    this.shown.table.entries.get(key)?.isPending ?? false;
+    this.shown.table.entries.get(textOf(key))?.isPending ?? false;
 
   readonly deletedAt = (): number => this.#deletedAt;
 
@@ -349,4 +349,9 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     this.#replaced.clear();
     this.#uncorrected.clear();
   }
+}
+
+/** Keys are strings, but a program without types may ask with a numeric id. */
+function textOf(key: string | number): string {
+  return typeof key === 'number' ? String(key) : key;
 }
