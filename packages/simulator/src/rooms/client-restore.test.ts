@@ -234,6 +234,31 @@ describe('after a restore', () => {
     expect(await events()).toEqual(numbers(count, 10 - count));
     expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
   });
+
+  it.each([
+    ['has no space', { copyBytes: 4000 }, 0],
+    ['has expired', {}, 8 * DAY_MS],
+  ])('further restores do not report a write again that %s', async (_, session, ageMs) => {
+    const { world, open, accepted, onServer } = await start();
+    const { page, room, comeBack } = await open('ann', session);
+    watched(room.timeline(messages));
+    const restore = await backUp(world);
+    for (const value of numbers(10)) await accepted(room.publish(messages, { value }));
+    page.crash();
+    page.clockAheadMs = ageMs;
+    await page.lead(session);
+    await comeBack();
+    for (const value of numbers(3)) {
+      page.setOffline(true);
+      await restore();
+      await comeBack();
+      expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+      page.crash();
+      await page.lead(session);
+      await world.result(onServer().publish(messages, { value }));
+      await world.wait(RECOVERY_MS);
+    }
+  });
 });
 
 describe('nothing is sent again', () => {

@@ -134,7 +134,7 @@ export class Outbox {
     const isGone = (offset: number, acceptedMs: number): boolean =>
       gone.has(offset) || acceptedMs <= voidUpToMs;
     await this.#inTurn(async () => {
-      this.#forget(
+      this.forget(
         (write, offset) =>
           laneKeyOf(write) === key &&
           (isGone(offset, write.acceptedMs!) || edited.some((it) => it.offset === offset)),
@@ -151,7 +151,7 @@ export class Outbox {
   expire(beforeMs: number): void {
     this.#kept.expiryMs = beforeMs;
     // No review would find their text any more.
-    this.#forget(
+    this.forget(
       (write) =>
         (write.body !== undefined || 'value' in write.outcome!) &&
         (this.lanes.get(laneKeyOf(write))?.keptAtMs ?? write.timestampMs) < beforeMs,
@@ -268,8 +268,8 @@ export class Outbox {
     });
   }
 
-  /** Deletes receipts, because the result of a mutation has text, too. */
-  #forget(isMeant: (write: StoredWrite, offset: number) => boolean): void {
+  /** Deletes receipts: those whose loss has been reported, or whose text must go. The result of a mutation has text, too. */
+  forget(isMeant: (write: StoredWrite, offset: number) => boolean): void {
     const forgotten: number[] = [];
     for (const [sequence, write] of this.receipts)
       if (write.outcome?.state === 'sent' && isMeant(write, write.outcome.offset)) {
@@ -343,7 +343,7 @@ export class Outbox {
     });
     done();
     const unwanted = new Set(removed.slice(lost.length).map(({ receipt }) => receipt[0]));
-    this.#forget(({ sequence }) => unwanted.has(sequence));
+    this.forget(({ sequence }) => unwanted.has(sequence));
     const added = revived.filter(({ sequence }) => !this.pending.has(sequence)).reverse();
     if (added.length === 0) return;
     for (const { sequence } of added)

@@ -153,6 +153,7 @@ export class Recovery {
     const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
     await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
+    outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);
     const why = isRecreated ? 'the topic was created again' : 'some are not kept here any more';
     const reason = `the server has lost records that it had accepted from here for ${lane.topic}, and they cannot be sent again: ${why}`;
     report({ errorName: 'RecordsLost', reason }, lane.room);

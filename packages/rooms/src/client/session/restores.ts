@@ -73,6 +73,7 @@ export function reportLosses(
   for (const { sequence } of [...now, { sequence: undefined }]) lost.delete(sequence);
   for (const sequence of lost) if (outbox.watches(room, topic, sequence!)) lost.delete(sequence);
   if (lost.size === 0) return;
+  outbox.forget(({ sequence }) => lost.has(sequence));
   const reason = `the server may no longer have ${lost.size} of the records that it had accepted from here for ${topic}: it was restored from a backup, or their retention has ended`;
   report({ errorName: 'RecordsLost', reason }, room);
 }
