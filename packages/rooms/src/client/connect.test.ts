@@ -163,6 +163,38 @@ it('keeps pauses of a few seconds if the server ends each connection after the w
   expect(connections.length).toBeLessThan(80);
 });
 
+it.each([
+  ['stays silent', undefined, true, 'http'],
+  ['is closed after a silence', 10_000, true, 'http'],
+  ['is closed at once', 500, true, 'NoBrokerReachable'],
+  ['stays silent, and HTTP too', undefined, false, 'NoBrokerReachable'],
+])('chooses the transport if a WebSocket opens and %s', async (_, closeMs, hasHttp, expected) => {
+  const clock = new ManualClock();
+  const mute = (): ScriptedConnection =>
+    Object.assign(new ScriptedConnection(), {
+      start(handler: ConnectionHandler): void {
+        if (closeMs) clock.setTimeout(() => handler.onClose(undefined), closeMs);
+      },
+    });
+  const overHttp = async () =>
+    Object.assign(hasHttp ? new ScriptedConnection() : mute(), { transport: 'http' as const });
+  let isHttp = false;
+  let result: string | undefined;
+  connectToRooms({
+    ...{ clock, random: seededRandom(1), address: 'server', onError() {} },
+    dial: async () => (isHttp ? overHttp() : mute()),
+    fallBack: () => (isHttp = true),
+  }).then(
+    (client) => (result = client.getSnapshot().transport),
+    (error: Error) => (result = error.name),
+  );
+  for (let step = 0; step < 130; step++) {
+    await new Promise((resolve) => setImmediate(resolve));
+    clock.advance(500);
+  }
+  expect(result).toBe(expected);
+});
+
 it('keeps a silent connection while its upload makes progress', async () => {
   const { client, connections, server, wait } = await start();
   server.bufferedBytes = 100;

@@ -19,7 +19,7 @@ import { Timer } from './timer.ts';
 
 export interface RoomConnectOptions
   extends
-    Pick<SessionOptions, 'clock' | 'random' | 'dial' | 'credentials'>,
+    Pick<SessionOptions, 'clock' | 'random' | 'dial' | 'fallBack' | 'credentials'>,
     Omit<FrontOptions, 'storage'> {
   /** Names the server in errors. */
   readonly address: string;

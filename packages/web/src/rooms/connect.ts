@@ -28,6 +28,7 @@ export async function connectInPage<Bus>(
     return await connectToRooms({
       ...{ ...options, address, onError, ...host, watchNetwork },
       files: { address, credentials: options.credentials },
+      fallBack: dial.fallBack,
       async dial() {
         const connection = await dial();
         isRoomServer = true;

@@ -19,12 +19,18 @@ export function roomsUrlOf(address: unknown): string {
   );
 }
 
+export interface Dialer {
+  (): Promise<Connection>;
+  /** Makes the next connection use HTTP. Undefined if the app has chosen a transport. */
+  readonly fallBack: (() => void) | undefined;
+}
+
 /** Throws RangeError for an invalid `transport`. */
 export function dialerOfRooms(
   url: string,
   { clock, random }: { readonly clock: Clock; readonly random: Random },
   given: unknown = 'auto',
-): () => Promise<Connection> {
+): Dialer {
   const transport = transportOf(given);
   const dialWebSocket = (signal?: AbortSignalLike): Promise<Connection> =>
     dialRoomServer(
@@ -32,7 +38,14 @@ export function dialerOfRooms(
       { WebSocket: WebSocket as WebSocketClass, clock, protocols: [SUBPROTOCOL] },
       signal,
     );
-  return () => dialWithFallback(url, { clock, random, transport, dialWebSocket });
+  let next = transport;
+  const dial = (): Promise<Connection> => {
+    const options = { clock, random, transport: next, dialWebSocket };
+    next = transport;
+    return dialWithFallback(url, options);
+  };
+  const fallBack = (): void => void (next = 'http');
+  return Object.assign(dial, { fallBack: transport === 'auto' ? fallBack : undefined });
 }
 
 /** Calls `wake` when the network is back, and when the user returns to the page. Returns a function that stops it. */

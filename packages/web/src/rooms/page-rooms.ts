@@ -38,11 +38,11 @@ const soon = <T>(work: Promise<T>): Promise<T | void> => within(START_MS, work, 
 
 const lobbyOf = (storageName: string): string => `odradek/${storageName}/rooms`;
 
-type Host = Claim & Pick<SessionOptions, 'random' | 'dialAt'>;
+type Host = Claim & Pick<SessionOptions, 'random' | 'dialAt' | 'fallBack'>;
 
 /** Replaces the global WebSocket. `dialAt` gets the `url` with another query. */
 export interface OwnDial {
-  readonly dial: Dial;
+  readonly dial: Dial & Pick<SessionOptions, 'fallBack'>;
   readonly dialAt?: SessionOptions['dialAt'];
   readonly fetch?: FileHome['fetch'];
 }
@@ -56,14 +56,15 @@ export function hostOf({ url = '/bus', transport, network }: Options, own?: OwnD
   };
   const { dial, dialAt }: OwnDial = own ?? {
     dial: dialerOfRooms(host.address, host, transport),
-    dialAt: (address) => dialerOfRooms(address, host, transport)(),
+    dialAt: (address, overHttp) => dialerOfRooms(address, host, overHttp ? 'http' : transport)(),
   };
   const connect = (direct: Dial): Promise<Connection> =>
     (network?.through('server', direct) ?? direct)({ host: 'rooms', port: 0 });
   return {
     ...host,
     dial: () => connect(dial),
-    dialAt: dialAt && ((address) => connect(() => dialAt(address))),
+    fallBack: dial.fallBack,
+    dialAt: dialAt && ((address, overHttp) => connect(() => dialAt(address, overHttp))),
   };
 }
 

@@ -19,7 +19,7 @@ export interface Addresses {
   /** What `dial` connects to, as `claimStorage` has got it. */
   readonly address?: string | undefined;
   /** As `dial`, for that address with another query. */
-  readonly dialAt?: ((address: string) => Promise<Connection>) | undefined;
+  readonly dialAt?: ((address: string, overHttp?: boolean) => Promise<Connection>) | undefined;
 }
 
 type CheckContext = Pick<Context, 'clock' | 'random' | 'server' | 'outbox' | 'sender'>;
@@ -139,7 +139,7 @@ export class AddressCheck {
     if (restored === address) return true;
     if (ownId && dialAt) {
       const ask = (at: string): Promise<string | undefined> =>
-        askForApp({ clock, dial: () => dialAt(at) });
+        askForApp({ clock, dial: () => dialAt(at, server.status.transport === 'http') });
       const id = await ask(restored);
       if (id === ownId) return true;
       if (id) return this.#noteOtherApp();

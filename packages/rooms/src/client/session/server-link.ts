@@ -33,6 +33,7 @@ export interface ServerLinkOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly dial: () => Promise<Connection>;
+  readonly fallBack: (() => void) | undefined;
   readonly credentials: (() => Promise<string>) | undefined;
   readonly writer: string;
   /** The id of the user whose outbox this is, if it is known. Called for each attempt, which fails before its `hello` if this rejects. */
@@ -59,6 +60,7 @@ interface Attempt {
   readonly earlyAnswers: [FromServer, Uint8Array][];
   liveness?: Liveness;
   helloAtMs?: number;
+  hasHeard?: boolean;
   serverTimeMs?: () => number;
   /** The highest time bound that the server has named (client/undone.ts). */
   boundMs?: number | undefined;
@@ -76,6 +78,8 @@ const FIRST_STATUS: Status = {
 };
 export const FRAME_LIMITS = { messageBytes: 64 * 2 ** 20, bodyBytes: 64 * 2 ** 20 };
 const WELCOME_MS = 30_000;
+/** A WebSocket that fails after so long without a single byte may lead to a proxy that passes nothing. */
+const MUTE_MS = 5_000;
 /** After this time without a token, other tabs may try theirs. */
 const TOKEN_MS = 5_000;
 /** A connection that ends sooner after its welcome is a short one. */
@@ -272,6 +276,7 @@ export class ServerLink {
     connection.start({
       onBytes: (chunk, isOwned) => {
         if (attempt !== this.#attempt) return;
+        attempt.hasHeard = true;
         attempt.liveness?.heard();
         try {
           frames.add(chunk, isOwned);
@@ -426,6 +431,14 @@ export class ServerLink {
 
   #fail(attempt: Attempt, lastError: string, { unauthenticated, stalled }: Problem = {}): void {
     if (attempt !== this.#attempt) return;
+    const { clock, fallBack } = this.#options;
+    const { hasHeard, connection, helloAtMs = Infinity } = attempt;
+    const isMute = !hasHeard && clock.monotonicMs() - helloAtMs >= MUTE_MS;
+    if (fallBack && isMute && connection!.transport !== 'http') {
+      fallBack();
+      this.#state.send('retry.due');
+      return;
+    }
     const status = { ...FIRST_STATUS, lastError, unauthenticated, stalled };
     const event = stalled === undefined ? 'attempt.failed' : 'attempt.hopeless';
     this.#state.send(event, { ...status, connection: 'offline' });

@@ -29,6 +29,8 @@ export interface SessionOptions extends Addresses {
   readonly storage: RoomStorage;
   /** Opens a connection to a room server. */
   readonly dial: () => Promise<Connection>;
+  /** Makes the next call of `dial` use HTTP. */
+  readonly fallBack?: (() => void) | undefined;
   /** Lets a debug log wrap the connection and the storage. */
   readonly observe?: ((options: SessionOptions) => SessionOptions) | undefined;
   /** Called for each connection, and before a token expires. */
@@ -94,6 +96,7 @@ export class RoomSession {
     };
     const server = (this.#server = new ServerLink({
       ...{ clock, random, dial, credentials, writer: opened.head.writer },
+      fallBack: options.fallBack,
       owner: () => this.#owner(),
       guesses: () => this.#rooms.guesses(),
       admit: async ({ user, app, patterns }): Promise<void> => {
