@@ -74,6 +74,10 @@ export class Device {
   bytesUntilCut = Infinity;
   /** From such a loss until it has caught up, its answers may differ in age. */
   isCutOff = false;
+  /** Whether rows of its user have been erased. */
+  wasErased = false;
+  /** The earlier client keeps the receipts of erased writes, and may take them for lost at each later restore. */
+  lossReportsMax = 0;
   readonly #sieves = new Map<string, Sieve>();
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {

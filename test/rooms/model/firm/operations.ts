@@ -182,6 +182,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const decide = ({ author }: { author: string | null }) =>
         author === user ? 'erase' : 'keep';
       const keys = erase(site.firm, user);
+      if (keys.length > 0) site.devices[NAMES.indexOf(user)]!.wasErased = true;
       site.show();
       const rows = {
         orders: decide,

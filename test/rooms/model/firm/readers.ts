@@ -81,7 +81,11 @@ export function expectPage(device: Device): string[][] {
   const { person, room, isOnline, outbox } = device;
   const firm = predicted(device, device.copy);
   const who = `${person.id}${isOnline ? '' : ' offline'}`;
-  expect(device.page.errors.map(String), `for ${who}`).toEqual([]);
+  const { errors } = device.page;
+  const excused = errors
+    .filter(({ errorName }) => errorName === 'RecordsLost')
+    .slice(0, device.lossReportsMax);
+  expect(errors.filter((it) => !excused.includes(it)).map(String), `for ${who}`).toEqual([]);
   if (device.hasAll)
     expect(
       new Map(pairsOf(room.rows(device.orders).getSnapshot().rows.values())),

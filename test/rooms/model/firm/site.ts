@@ -134,6 +134,8 @@ export class Site {
     return async () => {
       await this.#closeServers();
       this.firm = firm;
+      for (const device of this.devices)
+        if (device.isEarlier && device.wasErased) device.lossReportsMax++;
       for (const { past, undone } of this.devices)
         for (const state of past) if (!kept.has(state)) undone.add(state);
       this.show();
