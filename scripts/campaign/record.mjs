@@ -1,5 +1,6 @@
 // A campaign is a test or simulation that is run repeatedly with new seeds. Each run is called a turn. This module adds
 // up the results of the turns and stores the totals in .cache/campaign.jsonl, one line per campaign.
+import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,6 +12,7 @@ const RECORD = join(root, '.cache/campaign.jsonl');
 const FAILED_SEEDS = join(root, 'test/failed-seeds.json');
 /** Each checkout begins at another seed, so that it does not repeat the search of the others. */
 const FIRST_SEED_MAX = 2 ** 30;
+const FORMATTER = join(root, 'node_modules/oxfmt/bin/oxfmt');
 const NEW = { turns: 0, seconds: 0, figures: {}, failedTurns: 0 };
 
 export class CampaignRecord {
@@ -70,11 +72,16 @@ export const failedSeeds = (name) => readFailedSeeds()[name] ?? [];
 export function keepFailedSeeds(name, seeds) {
   const kept = readFailedSeeds();
   kept[name] = [...new Set([...(kept[name] ?? []), ...seeds])].sort((a, b) => a - b);
-  const lines = Object.entries(kept).map(
-    ([campaign, each]) => `  ${JSON.stringify(campaign)}: [${each.join(', ')}]`,
-  );
-  replace(FAILED_SEEDS, `{\n${lines.join(',\n')}\n}\n`);
+  replace(FAILED_SEEDS, formatSeeds(kept));
 }
+
+/** Returns the text of test/failed-seeds.json as the linter wants it. */
+export const formatSeeds = (seeds) =>
+  execFileSync(process.execPath, [FORMATTER, '--stdin-filepath', FAILED_SEEDS], {
+    cwd: root,
+    input: JSON.stringify(seeds, undefined, 2),
+    encoding: 'utf8',
+  });
 
 const readFailedSeeds = () => JSON.parse(readFileSync(FAILED_SEEDS, 'utf8'));
 

@@ -76,13 +76,23 @@ async function runTest(
       seeds: 1,
       figures: figuresIn(file),
       hasFailed: code !== 0,
-      failedSeeds: code === 0 ? [] : [seed],
+      failedSeeds: code === 0 ? [] : failedSeedsIn(output, seed),
       output,
       repeat: `${settings.join(' ')} npx vitest ${args.join(' ')}`,
     };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+/**
+ * Reads the report of test/support/failure-report.ts. A test that derives a seed for each round ends its name with
+ * "with seed N". Any other failure belongs to the seed of the turn.
+ */
+export function failedSeedsIn(output, turnSeed) {
+  const failures = output.match(/^FAILED {2}.*/gm) ?? [];
+  const seeds = failures.map((line) => Number(/with seed (\d+)$/.exec(line)?.[1] ?? turnSeed));
+  return seeds.length === 0 ? [turnSeed] : [...new Set(seeds)];
 }
 
 async function runScript({ script, takesTurnNumber }, turn) {
