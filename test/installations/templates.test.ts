@@ -133,7 +133,8 @@ describe.each(Object.keys(TEMPLATES).filter((name) => name !== 'edge'))('%s', (t
     await using server = await runScript(app, 'dev');
     expect(await server.text('/')).toContain('/@vite/client');
     const [, consoleUrl] = /^Console: (http:\/\/127\.0\.0\.1:.*)$/m.exec(server.output)!;
-    expect(await (await fetch(consoleUrl!)).text()).toContain('<title>Odradek');
+    const consolePage = await fetch(consoleUrl!, { headers: { accept: 'text/html' } });
+    expect(await consolePage.text()).toContain('<title>Odradek');
     const worker = join(READER, 'node_modules/odradek/dist/lib/page/tab-worker.js');
     const response = await fetch(`${server.url}/@fs/${worker}`);
     // A long body that nobody reads would keep its socket open.

@@ -35,7 +35,7 @@ const pages = [
 /** Commands of npm itself. Other names are scripts of package.json. */
 const NPM_COMMANDS = ['run', 'install', 'pack', 'ci', 'init', 'pkg'];
 /** Scripts of the apps that `odradek new` writes. */
-const APP_SCRIPTS = ['dev'];
+const APP_SCRIPTS = ['dev', 'deploy'];
 /** Pages whose programs import the workspaces of this checkout instead of the package. */
 const OF_CHECKOUT = ['test/readme/older-programs.md'];
 
