@@ -21,6 +21,7 @@ interface Locks {
     options: { signal?: AbortSignal; steal?: boolean },
     callback: () => Promise<void>,
   ): Promise<unknown>;
+  query(): Promise<{ readonly pending?: readonly { readonly name?: string }[] }>;
 }
 
 export interface WebLockOptions {
@@ -50,8 +51,12 @@ export function takeWebLock(
     let resolveGone!: (reason: 'released' | 'stolen') => void;
     const gone = new Promise<'released' | 'stolen'>((done) => (resolveGone = done));
     const wait = new AbortController();
-    const timer = setTimeout(() => wait.abort(), waitMs);
     let isHeld = false;
+    const giveUp = async (): Promise<void> => {
+      // The browser handles the request before the query, so a request that does not wait has been granted.
+      if ((await isWaitedFor(locks, name)) && !isHeld) wait.abort();
+    };
+    const timer = setTimeout(() => void giveUp(), waitMs);
     locks
       .request(name, steal ? { steal } : { signal: wait.signal }, () => {
         clearTimeout(timer);
@@ -75,4 +80,12 @@ export function takeWebLock(
         },
       );
   });
+}
+
+/** A busy browser can take seconds to grant a free lock. So the time alone does not prove that somebody else holds it. */
+function isWaitedFor(locks: Locks, name: string): Promise<boolean> {
+  return locks.query().then(
+    ({ pending = [] }) => pending.some((request) => request.name === name),
+    () => true,
+  );
 }
