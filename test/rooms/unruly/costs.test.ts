@@ -23,45 +23,41 @@ const show: Send = (page, room) => page.send({ type: 'presence', room, state: ST
 const write: Send = (page, room, sequence) =>
   page.send({ type: 'write', sequence, room, topic: 'tasks' }, bodyOf({ key: 'a', value: 1 }));
 
-it('charges at least what the heap grows by', async () => {
-  // What the timeouts of waiting rules allocate would count for whichever step is measured just then.
-  const server = await startSmallServer({ ruleTimeoutMs: 600_000 });
-  const ratios: Record<string, number> = {};
-  const kept: HandMadePage[] = [];
-  using _ = { [Symbol.dispose]: () => kept.forEach((page) => page[Symbol.dispose]()) };
-  async function measure(kind: string, steps: Record<string, readonly [Send, number]>) {
-    const pages: HandMadePage[] = [];
-    while (pages.length < USERS) {
-      pages.push(await HandMadePage.signIn(server.url, `user${kept.length}`));
-      kept.push(pages.at(-1)!);
-    }
-    for (const [name, [send, cost]] of Object.entries(steps)) {
-      const before = await server.memory();
-      for (const page of pages) {
-        for (let at = 0; at < COUNT; at++)
-          send(page, `${kind}/${page.writer}${at}`.padEnd(255, 'x'), at);
-        page.send({ type: 'ping' });
-        await page.next(['pong']);
-      }
-      const bytes = ((await server.memory()).heapUsed - before.heapUsed) / USERS / COUNT;
-      process.stdout.write(`${name} in ${kind}: ${Math.round(bytes)} of ${cost} bytes\n`);
-      ratios[`${name} in ${kind}`] = bytes / cost;
-    }
-    for (const page of pages) page[Symbol.dispose]();
-  }
-  await measure('open', {
+/** The server goes on scanning for queries after their step, which would disturb the next one. So they come last. */
+const STEPS: Record<string, Record<string, readonly [Send, number]>> = {
+  open: {
     room: [join, COSTS.room],
     follow: [request({ type: 'follow' }), COSTS.request],
-    query: [query, QUERY_BYTES],
     watch: [watch, COSTS.watch],
-    presence: [show, COSTS.text + 2 * STATE.length],
-  });
-  await measure('unanswered', {
+    presence: [show, COSTS.presence + 2 * STATE.length],
+    query: [query, QUERY_BYTES],
+  },
+  unanswered: {
     room: [join, COSTS.room + COSTS.question],
     follow: [request({ type: 'follow', last: 10 }), COSTS.request],
-    query: [query, QUERY_BYTES],
     count: [request({ type: 'count' }), COSTS.request + COSTS.count],
-  });
-  await measure('stuck', { write: [write, COSTS.write] });
-  expect(Object.entries(ratios).filter(([, ratio]) => ratio > 1)).toEqual([]);
+    query: [query, QUERY_BYTES],
+  },
+  stuck: { write: [write, COSTS.write] },
+};
+
+it.for(Object.keys(STEPS))('charges at least what the heap grows by in %s rooms', async (kind) => {
+  // What the timeouts of waiting rules allocate would count for whichever step is measured just then.
+  const server = await startSmallServer({ ruleTimeoutMs: 600_000 });
+  const pages: HandMadePage[] = [];
+  using _ = { [Symbol.dispose]: () => pages.forEach((page) => page[Symbol.dispose]()) };
+  while (pages.length < USERS)
+    pages.push(await HandMadePage.signIn(server.url, `user${pages.length}`));
+  for (const [name, [send, cost]] of Object.entries(STEPS[kind]!)) {
+    const before = await server.memory();
+    for (const page of pages) {
+      for (let at = 0; at < COUNT; at++)
+        send(page, `${kind}/${page.writer}${at}`.padEnd(255, 'x'), at);
+      page.send({ type: 'ping' });
+      await page.next(['pong']);
+    }
+    const bytes = ((await server.memory()).heapUsed - before.heapUsed) / USERS / COUNT;
+    process.stdout.write(`${name} in ${kind}: ${Math.round(bytes)} of ${cost} bytes\n`);
+    expect.soft(bytes, name).toBeLessThanOrEqual(cost);
+  }
 });

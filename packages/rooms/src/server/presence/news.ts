@@ -16,8 +16,10 @@ export interface MemberChange {
   readonly isNew: boolean;
 }
 
-/** What a text of JSON needs in memory, with the objects around it. */
-export const costOf = (json: string): number => COSTS.text + 2 * json.length;
+/** What a user is charged for a presence, or for a signal that waits for its rule. */
+export const costOf = (json: string): number => COSTS.presence + 2 * json.length;
+/** A signal that only waits to be sent has fewer objects around it. */
+const signalBytes = (json: string): number => COSTS.text + 2 * json.length;
 
 /** The memory that the signals of several rooms share. */
 export interface SignalBudget {
@@ -49,9 +51,9 @@ export class News {
   /** Beyond the budget, the oldest signals of this room are dropped. */
   addSignal(signal: Signal): void {
     const budget = this.#budget;
-    budget.freeBytes -= costOf(signal.data);
+    budget.freeBytes -= signalBytes(signal.data);
     if (this.#signals.push(signal) > this.#signalsMax) this.#keepLatest();
-    while (budget.freeBytes < 0) budget.freeBytes += costOf(this.#signals.shift()!.data);
+    while (budget.freeBytes < 0) budget.freeBytes += signalBytes(this.#signals.shift()!.data);
   }
 
   /** Oldest first. */
@@ -66,7 +68,7 @@ export class News {
   }
 
   takeSignals(): Signal[] {
-    for (const { data } of this.#signals) this.#budget.freeBytes += costOf(data);
+    for (const { data } of this.#signals) this.#budget.freeBytes += signalBytes(data);
     this.#signalsMax = SIGNALS_MAX;
     return this.#signals.splice(0);
   }
@@ -80,7 +82,7 @@ export class News {
     }
     this.#signals = [...latest.values()];
     this.#signalsMax = Math.max(SIGNALS_MAX, 2 * latest.size);
-    for (const { data } of this.#signals) this.#budget.freeBytes -= costOf(data);
+    for (const { data } of this.#signals) this.#budget.freeBytes -= signalBytes(data);
   }
 }
 

@@ -27,6 +27,8 @@ export const COSTS = {
   watch: 4096,
   write: 5120,
   text: 1024,
+  /** A presence or a waiting signal, without its characters. */
+  presence: 1536,
 } as const;
 
 /** The share of `memoryBytes` that waiting writes may have on top, and again the offsets that reads have looked up. */
