@@ -44,10 +44,10 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
     expect(await statusOf(patch(file, noise(11)))).toBe(413);
     expect(await statusOf(patch(file, noise(10)))).toBe(460);
     expect(await statusOf(site.ask('ann', pathOf('uploads', file), { method: 'HEAD' }))).toBe(412);
-    vi.spyOn(site.blobs, 'put').mockRejectedValueOnce(
-      Object.assign(new Error('full'), { code: 'ENOSPC' }),
-    );
-    expect(await statusOf(patch(file, digits))).toBe(507);
+    const full = vi
+      .spyOn(site.blobs, 'put')
+      .mockRejectedValue(Object.assign(new Error('full'), { code: 'ENOSPC' }));
+    expect(await statusOf(patch(file, digits)).finally(() => full.mockRestore())).toBe(507);
     expect(site.logger.problems).toContain('the store of files is full');
     expect(await statusOf(patch(file, digits))).toBe(204);
   });

@@ -9,6 +9,7 @@ import { FILES_FOLDER, objectsIn } from '@odradek/storage/blobs/folder';
 import { isolated } from '@odradek/storage/blobs/isolated';
 import { checkBlobStore } from '@odradek/storage/blobs/keys';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
+import { restoreTimeOf } from '@odradek/storage/node-backup';
 import { BrokerConfigError } from '../running-broker.ts';
 import { isFolder, openStore, type OpenStore } from './open-store.ts';
 
@@ -48,9 +49,10 @@ export async function openServerStore(
   const isAdopted = config[ADOPT];
   if (isAdopted)
     logger.warn(`${ADOPT} lets this server take any store: remove it after this start`);
+  const restoredMs = dataDir === undefined ? undefined : await restoreTimeOf(dataDir);
   return {
     blobs,
-    blobsPlace: { location, isAdopted },
+    blobsPlace: { location, isAdopted, restoredMs },
   };
 }
 

@@ -134,6 +134,7 @@ export function createServices(
       app.limits.ruleTimeoutMs,
     ),
   };
-  if (app.hasFiles) Object.assign(services, { files: createFiles(services, options.blobs!) });
+  if (app.hasFiles)
+    Object.assign(services, { files: createFiles(services, options.blobs!, options.blobsPlace) });
   return { services, channel, shares };
 }

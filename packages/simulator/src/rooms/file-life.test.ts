@@ -103,18 +103,24 @@ describe('the collector', () => {
     expect(files.map(hasBytes)).toEqual([false, true]);
   });
 
-  it('leaves the files of production alone in a copy of the log with the same identity, as long as production sweeps', async () => {
+  it('leaves a newer file alone in a copy of the log, however long production is down', async () => {
     const { world, stored, hasBytes } = await startAttachments();
     const runCopy = await backUp(world, { isLogOnly: true });
     const photo = await stored('a');
-    const runProduction = await backUp(world, { isLogOnly: true });
-    for (const run of [runCopy, runProduction, runCopy, runProduction, runCopy]) {
-      await run();
-      await world.wait(run === runCopy ? 0.75 * UNUSED_MS : 0.2 * UNUSED_MS);
-    }
+    await world.wait(500);
+    await runCopy();
+    await world.wait(2 * LONG_MS);
     expect(hasBytes(photo)).toBe(true);
-    await world.wait(UNUSED_MS);
-    expect(hasBytes(photo)).toBe(false);
+  });
+
+  it('keeps its claim after a kill between the two writes of a renewal', async () => {
+    const { world, run, server, stored, restart } = await startAttachments();
+    await stored('a');
+    const stuck = vi.spyOn(world.blobs, 'put').mockReturnValueOnce(new Promise(() => {}));
+    await world.until(() => stuck.mock.calls.length > 0, LONG_MS);
+    expect(stuck.mock.calls[0]![0]).toMatch(/^_claims/);
+    await restart(appOf(), 'kill');
+    expect(await run(server().room(ROOM).delete())).toEqual({ isErased: true });
   });
 
   it.each(['staging', 'an empty log'])(
@@ -138,8 +144,8 @@ describe('the collector', () => {
 
 describe('an erasure', () => {
   /** Ann has written an event with a file. */
-  async function start(options = {}) {
-    const all = await startAttachments(appOf(), options);
+  async function start(options = {}, app: App = appOf()) {
+    const all = await startAttachments(app, options);
     const photo = all.newFile('ann');
     const room = all.server().room(ROOM);
     const event = await all.run(room.publish(events, { value: { photo }, author: 'ann' }));
@@ -175,6 +181,34 @@ describe('an erasure', () => {
       expect(hasBytes(photo)).toBe(false);
     });
 
+    it.each(['production erases', 'the claim is deleted'])(
+      'takes no bytes in a copy of the log until %s',
+      async (end) => {
+        const app = appOf({ unusedFileMs: 1000 * UNUSED_MS });
+        const { world, run, upload, photo, erasures, status, hasBytes } = await start(
+          kind === 'room' ? LAYOUTS[2] : {},
+          app,
+        );
+        await run(upload('ann', photo));
+        const runCopy = await backUp(world, { isLogOnly: true });
+        await world.wait(65_000);
+        const runProduction = await backUp(world, { isLogOnly: true });
+        const claims = [...world.blobs.objects.keys()].filter((key) => key.startsWith('_claims/'));
+        await runCopy();
+        expect(await run(erasures[kind]())).toMatchObject({ isErased: false });
+        await world.wait(65_000);
+        expect([hasBytes(photo), await status('ann', photo)]).toEqual([true, 'unknown']);
+        if (end === 'production erases') {
+          await runProduction();
+          expect(await run(erasures[kind]())).toMatchObject({ isErased: true });
+        } else {
+          await world.blobs.delete(claims);
+          await world.wait(65_000);
+        }
+        expect(hasBytes(photo)).toBe(false);
+      },
+    );
+
     it('waits for a version with files', async () => {
       const { world, run, upload, photo, erasures, stored, newFile, put, hasBytes } = await start(
         kind === 'room' ? LAYOUTS[2] : {},
@@ -203,6 +237,8 @@ describe('an erasure', () => {
     it('is finished after a kill, and spares later files', async () => {
       const { world, run, upload, photo, erasures, stored, put, hasBytes, restart } = await start();
       await run(upload('ann', photo));
+      // The upload is followed by a renewal of the claim, which also writes to the store.
+      await world.wait(500);
       const stuck = vi.spyOn(world.blobs, 'put').mockReturnValueOnce(new Promise(() => {}));
       erasures[kind]().catch(() => {});
       await world.until(() => stuck.mock.calls.length > 0);

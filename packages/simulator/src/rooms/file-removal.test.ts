@@ -72,7 +72,8 @@ describe('a file that the collector is removing', () => {
     await put('a', { photo }, 'bob');
     await run(server().eraseAuthor('ann'));
     await resume();
-    expect([...world.blobs.objects.values()].filter(({ bytes }) => bytes.length > 0)).toEqual([]);
+    const ofFiles = [...world.blobs.objects].filter(([key]) => !key.startsWith('_claims/'));
+    expect(ofFiles.filter(([, { bytes }]) => bytes.length > 0)).toEqual([]);
   });
 
   it('goes from a full store with the next sweep', async () => {

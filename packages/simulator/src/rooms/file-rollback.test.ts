@@ -106,8 +106,9 @@ describe.each(['room', 'author'] as const)('a postponed erasure of the kind %s',
     await run(erasures[kind]());
     const list = world.blobs.list.bind(world.blobs);
     let resume: (() => void) | undefined;
-    vi.spyOn(world.blobs, 'list').mockImplementationOnce(async function* (prefix) {
-      await new Promise<void>((resolve) => (resume = resolve));
+    vi.spyOn(world.blobs, 'list').mockImplementation(async function* (prefix) {
+      if (!resume && !prefix.startsWith('_claims/'))
+        await new Promise<void>((resolve) => (resume = resolve));
       yield* list(prefix);
     });
     await deploy(withFiles);
@@ -135,6 +136,8 @@ describe.each(['room', 'author'] as const)('a postponed erasure of the kind %s',
 it('finishes the interrupted deletion of a room in a copied store', async () => {
   const { world, run, attach, erasures, copyStore, restart, hasBytes } = await start();
   const old = await run(attach());
+  // The renewal of the claim, which follows a new file, also writes to the store.
+  await world.wait(500);
   const stuck = vi.spyOn(world.blobs, 'put').mockReturnValueOnce(new Promise(() => {}));
   erasures.room().catch(() => {});
   await world.until(() => stuck.mock.calls.length > 0);

@@ -22,7 +22,9 @@ export function check(promise: keyof typeof PROMISES, holds: boolean, finding: s
 
 /** Marks are empty, so they are left out. */
 const keysWithBytes = ({ world }: Site): string[] =>
-  [...world.blobs.objects].filter(([, { bytes }]) => bytes.length > 0).map(([key]) => key);
+  [...world.blobs.objects]
+    .filter(([key, { bytes }]) => bytes.length > 0 && !key.startsWith('_claims/'))
+    .map(([key]) => key);
 
 export function checkBucket(site: Site): void {
   const { files } = site.model;

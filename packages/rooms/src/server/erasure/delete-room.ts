@@ -59,11 +59,14 @@ export async function finishDeletion(
   // A late attempt does all that it can before it reports a topic with newer records.
   if (isLate) await Promise.allSettled(deletions);
   const eraseFiles = async (): Promise<boolean> => {
-    if (services.files)
-      return eraseFilesOfRoom(services, topics, room, {
+    if (services.files) {
+      const isErased = await eraseFilesOfRoom(services, topics, room, {
         sparesReferenced: true,
         isStillWanted: async () => !isLate || isBeingDeleted(services, room),
       });
+      if (!isErased) await postpone(services, { type: 'room', room, sparesReferenced: true });
+      return isErased;
+    }
     if (!(await lacksItsFiles(services))) return true;
     // Nothing has held up uploads since an interrupted deletion began.
     await postpone(services, { type: 'room', room, ...(isLate && { sparesReferenced: true }) });

@@ -20,6 +20,7 @@ import {
 } from './partition-erasure.ts';
 import {
   UNTIL_FILES_RUN,
+  UNTIL_STORE_IS_OWN,
   lacksItsFiles,
   ownedFilePostponer,
   type PostponeFilesOfOwner,
@@ -186,12 +187,10 @@ async function eraseEverywhere(
     remaining.push({ topic: '(files)', records: 0, until: UNTIL_FILES_RUN });
   }
   const files = parts.eraseFiles && (await parts.eraseFiles(author, kept));
-  if (files)
-    remaining.push({
-      topic: '(files)',
-      records: files,
-      until: 'you erase again in a store of files that no other copy has claimed',
-    });
+  if (files) {
+    await parts.postponeFiles(author, kept);
+    remaining.push({ topic: '(files)', records: files, until: UNTIL_STORE_IS_OWN });
+  }
   // The stores come last, so that one that cannot be written leaves nothing in the log.
   const changed = plans.filter(({ keys }) => keys.size > 0);
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));

@@ -46,9 +46,8 @@ export async function eraseNotedFiles(services: Services, event: ErasedEvent): P
   });
   if (ids.size === 0) return true;
   const { room } = event;
-  if (!services.files)
-    await inSteps([...ids], (id) => postpone(services, { type: 'file', room, id }));
   const isErased = services.files !== undefined && (await eraseUnreferenced(services, room, ids));
+  if (!isErased) await inSteps([...ids], (id) => postpone(services, { type: 'file', room, id }));
   await inSteps([...ids], (id) => logs.changeState(NOTED, prefix + id, () => null));
   return isErased;
 }

@@ -1,6 +1,7 @@
 /**
  * A version of the app without `files` has neither the store nor the index of the files that other versions have left. So its
- * erasures leave notes in the state topic, and the next server with files carries them out.
+ * erasures leave notes in the state topic, and the next server with files carries them out. A deployment does the same while
+ * another copy of the app has the first claim to the store (files/collector/store-claim.ts).
  */
 import { SWEEPS } from '../files/collector/collector.ts';
 import { countRows, rowsIn } from '../log/room-rows.ts';
@@ -18,6 +19,7 @@ import { inSteps } from './steps.ts';
 import { UnfinishedErasures, hasNote } from './unfinished.ts';
 
 export const UNTIL_FILES_RUN = 'a version of the app with `files` runs';
+export const UNTIL_STORE_IS_OWN = 'no other copy of the app has claimed the store of files';
 
 type InRoom =
   | { readonly type: 'room'; readonly room: string; readonly sparesReferenced?: true }
@@ -47,10 +49,15 @@ const keyOf = (erasure: Postponed): string =>
   JSON.stringify({ ...erasure, ends: undefined, storedUpToMs: undefined });
 
 /** A repeated call replaces its earlier note. */
-export async function postpone({ logs, warnings }: Services, erasure: Postponed): Promise<void> {
+export async function postpone(
+  { files, logs, warnings }: Services,
+  erasure: Postponed,
+): Promise<void> {
   await logs.changeState(POSTPONED, keyOf(erasure), () => JSON.stringify(erasure));
   warnings.warn(
-    `an erasure leaves attached files until ${UNTIL_FILES_RUN}: declare \`files\` on at least one topic, and give the servers their former store. If you have deleted that store, set \`retiredFiles: true\` in the app`,
+    files
+      ? `an erasure leaves attached files until ${UNTIL_STORE_IS_OWN}`
+      : `an erasure leaves attached files until ${UNTIL_FILES_RUN}: declare \`files\` on at least one topic, and give the servers their former store. If you have deleted that store, set \`retiredFiles: true\` in the app`,
     {},
   );
 }
@@ -113,7 +120,8 @@ export async function erasePostponed(
     throw new Error('a later version has begun it');
   };
   await ready;
-  return new UnfinishedErasures(services, POSTPONED).watch(async (it: Postponed) =>
-    (await erase(it)) ? undefined : 'another copy of the app has claimed the store of files',
-  );
+  return new UnfinishedErasures(services, POSTPONED).watch(async (it: Postponed) => {
+    if ((await services.files!.claim()) !== 'later' && (await erase(it))) return undefined;
+    throw new Error(`it waits until ${UNTIL_STORE_IS_OWN}`);
+  });
 }

@@ -3,18 +3,29 @@ import type { BlobStore } from '@odradek/ports';
 import type { Services } from '../services.ts';
 import type { Files } from './api.ts';
 import { Collector } from './collector/collector.ts';
-import { claimStore } from './collector/store-claim.ts';
+import { Renewals } from './collector/renewals.ts';
+import { StoreClaims } from './collector/store-claim.ts';
 import { createFileContents } from './contents/index.ts';
+import type { BlobsPlace } from './labelled-store.ts';
 import { createFileReferences } from './references/references.ts';
 
-export function createFiles(services: Services, blobs: BlobStore): Files {
+export function createFiles(services: Services, blobs: BlobStore, place?: BlobsPlace): Files {
   const { subtleCrypto } = services.cluster.host;
   const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
-  const claim: Files['claim'] = () => claimStore(services, blobs);
+  const claims = new StoreClaims(services, blobs, place?.restoredMs);
+  const renewals = new Renewals(services, claims);
+  contents.onArrival(() => renewals.noteNewFile());
   return {
-    contents,
-    claim,
+    contents: {
+      ...contents,
+      async write(room, file, body) {
+        const written = await contents.write(room, file, body);
+        renewals.noteNewFile();
+        return written;
+      },
+    },
+    claim: () => claims.check(),
     references: createFileReferences(services),
-    collector: new Collector(services, { contents, claim }),
+    collector: new Collector(services, { contents, claims, renewals }),
   };
 }

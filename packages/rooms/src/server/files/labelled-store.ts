@@ -14,6 +14,8 @@ export interface BlobsPlace {
   readonly location: string;
   /** The operator has decided that this is the app's store, whatever the labels say. */
   readonly isAdopted: boolean;
+  /** When this server's log was last restored from a backup. The original may still be using the store. */
+  readonly restoredMs?: number | undefined;
 }
 
 interface Parts {

@@ -29,6 +29,7 @@ import {
 import { DATA_FOLDER, checked, readManifest } from './manifest.ts';
 import type { Manifest } from './manifest.ts';
 import { contentsOf, mergeObjects, type IsOutdated } from './objects.ts';
+import { noteRestore } from './restore-note.ts';
 
 export interface RestoreOptions {
   /** Whether the folder may have files. */
@@ -117,6 +118,7 @@ async function restore(
   await mergeObjects({ location, copies, aside, isOutdated });
   await moveAll(await readdir(copies), copies, location);
   await rm(copies, { recursive: true });
+  await noteRestore(location);
   await rm(marker);
   await syncFolders(location);
   return aside;

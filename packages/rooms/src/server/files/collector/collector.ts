@@ -4,7 +4,9 @@
  */
 import { identityOf } from '../../log/lineage.ts';
 import type { Services } from '../../services.ts';
-import type { FileCollector, Files } from '../api.ts';
+import type { FileCollector, FileContents } from '../api.ts';
+import type { Renewals } from './renewals.ts';
+import type { StoreClaims } from './store-claim.ts';
 import { Sweeper, sweepIntervalOf } from './sweep.ts';
 
 /** A room of the state topic that no page can name. Its rows are by the app's identity, so a new copy claims its store at once. */
@@ -12,23 +14,35 @@ export const SWEEPS = '\u0000sweeps';
 /** A sweep that has failed, or whose server has stopped, begins again after this time. */
 const RETRY_MS_MAX = 3_600_000;
 
+interface Parts {
+  readonly contents: FileContents;
+  readonly claims: StoreClaims;
+  readonly renewals: Renewals;
+}
+
 export class Collector implements FileCollector {
   nextSweepMs = 0;
   readonly #services: Services;
-  readonly #claim: Files['claim'];
+  readonly #claims: StoreClaims;
+  readonly #renewals: Renewals;
   readonly #sweeper: Sweeper;
   readonly #intervalMs: number;
   readonly #retryMs: number;
 
-  constructor(services: Services, { contents, claim }: Pick<Files, 'contents' | 'claim'>) {
+  constructor(services: Services, { contents, claims, renewals }: Parts) {
     this.#services = services;
-    this.#claim = claim;
+    this.#claims = claims;
+    this.#renewals = renewals;
     this.#sweeper = new Sweeper(services, contents);
     this.#intervalMs = sweepIntervalOf(services.app.limits.unusedFileMs);
     this.#retryMs = Math.min(this.#intervalMs, RETRY_MS_MAX);
   }
 
-  async run(): Promise<never> {
+  run(): Promise<never> {
+    return Promise.race([this.#sweepForever(), this.#renewals.run()]);
+  }
+
+  async #sweepForever(): Promise<never> {
     const { logs, clock, warnings } = this.#services;
     const { changes } = logs.state.partition;
     for (;;) {
@@ -53,7 +67,8 @@ export class Collector implements FileCollector {
       return laterMs === undefined ? String(Math.ceil(nowMs + this.#retryMs)) : undefined;
     });
     if (laterMs !== undefined) return laterMs;
-    if ((await this.#claim()) === 'only') await this.#sweeper.sweep();
+    await this.#claims.renew();
+    if ((await this.#claims.check()) === 'only') await this.#sweeper.sweep();
     const nextMs = Math.ceil(clock.wallTimeMs() + this.#intervalMs);
     await logs.changeState(SWEEPS, key, () => String(nextMs));
     return nextMs;
