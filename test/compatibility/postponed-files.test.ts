@@ -18,3 +18,13 @@ it.each(['90b1206b', '57413233'])(
       .toEqual([expect.stringContaining(Buffer.from('of/dan').toString('hex'))]);
   },
 );
+
+it('tells the original from the copy that 94d9189b has restored', async () => {
+  const at = await newPlace();
+  await unpack(await storedData<StoredFiles>('file-claims-94d9189b'), at(''));
+  const config = { 'odradek.files.store': at('store') };
+  for (const name of ['copy', 'original']) {
+    const broker = await brokerWith({ dataDir: at(name), config });
+    expect(await broker.room('album/1').delete()).toEqual({ isErased: name === 'original' });
+  }
+});
