@@ -150,6 +150,7 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
       expect(await response.json()).toEqual({
         user,
         files: statuses.map((status) => ({ status })),
+        rooms: user === 'eve' ? undefined : [{ room: ROOM, tag: expect.any(String) }],
       });
     }
   });

@@ -16,7 +16,11 @@ export async function serveStatus(call: Call, visit: FileVisit, tickets: Tickets
     if (!file.wantsTicket || status !== 'ready') return { status };
     return { status, ticket: await tickets.issue(login, file, expiresAtMs) };
   });
-  const reply: StatusReply = { user: user.id, files: await Promise.all(files) };
+  const reply: StatusReply = {
+    user: user.id,
+    files: await Promise.all(files),
+    rooms: visit.roomTags(),
+  };
   const body = JSON.stringify(reply);
   return { status: 200, headers: { 'content-type': 'application/json' }, body };
 }

@@ -6,7 +6,7 @@
 import type { PreloadedRecord } from '../preload/format.ts';
 import type { Selection } from '../queries/selection.ts';
 import type { Position } from '../records/room-record.ts';
-import type { MemberState, PublicUser } from '../wire/messages.ts';
+import type { FromPage, FromServer, MemberState, MessageOf, PublicUser } from '../wire/messages.ts';
 import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, CopyHead, StoredWrite } from './storage/format.ts';
@@ -260,6 +260,8 @@ export type ToSession =
   /** A larger window has taken the place of this released one, so it need not stay on the device. */
   | { readonly type: 'superseded'; readonly room: string; readonly topic: string }
   | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
+  /** It lasts for the present connection. A session of an earlier version ignores it. */
+  | MessageOf<FromPage, 'copies'>
   | { readonly type: 'resume' };
 
 export interface WritesChange {
@@ -292,6 +294,7 @@ export type ToFront =
       readonly lacksToken?: boolean;
     }
   | WritesChange
+  | MessageOf<FromServer, 'erased'>
   /** All present ones, at most one for each room. A session of an earlier version does not tell. */
   | { readonly type: 'delays'; readonly delays: readonly Delay[] }
   | { readonly type: 'update'; readonly id: number; readonly update: Update }

@@ -135,6 +135,13 @@ export function createServices(
     ),
   };
   if (app.hasFiles)
-    Object.assign(services, { files: createFiles(services, options.blobs!, options.blobsPlace) });
+    Object.assign(services, {
+      files: createFiles(
+        services,
+        options.blobs!,
+        options.blobsPlace,
+        isAlone ? undefined : channel,
+      ),
+    });
   return { services, channel, shares };
 }

@@ -14,6 +14,9 @@ export const HELLO_BYTES_MAX = 16_384;
 export const PAGE_RECORDS_MAX = 1000;
 /** The most writes that one `verify` may name. */
 export const VERIFIED_MAX = 500;
+/** A server remembers only the latest so many tags of a page's `copies`. */
+export const ROOM_TAGS_MAX = 1000;
+export const ROOM_TAG_DIGITS = 16;
 /** The most offsets that one `compare` or `drop` may name. */
 export const BOUNDS_MAX = 8192;
 /** The most rows that the answer to one `list` names. */
@@ -121,6 +124,8 @@ export type FromPage =
     }
   /** Answers `renew`. */
   | { type: 'token'; token: string }
+  /** The device has files of the rooms with these tags (files/protocol.ts). Only for a server whose `welcome` has `takesCopies`. */
+  | { type: 'copies'; tags: readonly string[] }
   | { type: 'ping' }
   | { type: 'pong' }
   | EarlyMessage
@@ -240,6 +245,7 @@ export type FromServer =
       withdraws?: boolean;
       reviews?: boolean;
       takesEarly?: boolean;
+      takesCopies?: boolean;
       app?: AppIdentity;
       /** The time by the server's clock. */
       nowMs?: number;
@@ -269,6 +275,8 @@ export type FromServer =
   | { type: 'renew' }
   /** A view may hide rows that the page has stored. It sends `check` for the copies that it does not follow. */
   | { type: 'hidden' }
+  /** Files may have been erased in rooms that the page has named in `copies`. It asks about its files there after `delayMs`. */
+  | { type: 'erased'; tags: readonly string[]; delayMs: number }
   /** The page answers `pong` at once, and not from a timer, which a hidden page delays. */
   | { type: 'ping' }
   | { type: 'pong' }

@@ -1,9 +1,11 @@
 /** Tests the erasures of files that are finished late, after a rollback to a version without files or after a kill. */
+import { Admin } from '@odradek/client';
 import { defineApp, type App } from '@odradek/rooms/app';
 import { topic } from '@odradek/rooms/strict';
 import { describe, expect, it, vi } from 'vitest';
 import { ROOM, UNUSED_MS, appOf, cards, startAttachments } from '../testing/attachment-world.ts';
 import { whileStopped } from '../testing/backups.ts';
+import { startClient } from '../workload/client-host.ts';
 
 const withFiles = appOf({ unusedFileMs: 100 * UNUSED_MS });
 const WITHOUT = {
@@ -79,6 +81,36 @@ describe.each(['room', 'author'] as const)('a postponed erasure of the kind %s',
       await expect(run(upload('ann', old))).rejects.toThrow('erased');
       await run(upload('ann', later));
       expect([old, later].map(hasBytes)).toEqual([false, true]);
+    },
+  );
+
+  it.each([{}, { servers: 2, sharesPartitions: true }])(
+    'stops an old upload that a compacted log and a new index do not know (%o)',
+    async (options) => {
+      const settings = { 'log.cleaner.backoff.ms': '500' };
+      const { world, run, server, newFile, quote, deploy, erasures, upload, statuses } =
+        await start({ ...options, settings });
+      const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+      const lags = { 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '500' };
+      await run(admin.alterConfig({ topic: 'cards' }, lags));
+      const [inRow, inEvent, later] = [newFile('ann'), newFile('ann'), newFile('ann')];
+      await quote('a', inRow);
+      await run(
+        server()
+          .room(ROOM)
+          .publish('events', { value: { photo: inEvent }, author: 'ann' }),
+      );
+      await deploy(withoutFiles);
+      await run(erasures[kind]());
+      for (const [key, file] of Object.entries({ a: inRow, b: inEvent, c: later })) {
+        await quote(key, file);
+        await world.wait(2000);
+      }
+      for (const { store } of world.servers) store.lose();
+      await deploy(withFiles);
+      await world.wait(5000);
+      expect(await statuses('ann', [inRow, inEvent, later])).toEqual(['gone', 'gone', 'pending']);
+      await expect(run(upload('ann', inRow))).rejects.toThrow('erased');
     },
   );
 

@@ -95,15 +95,14 @@ export class Device {
       needsTickets: false,
       tryTicket: () => Promise.reject(new Error('this server gives no tickets')),
       streamUrlOf: ({ key }) => key,
-      status: async (request, signal) => {
-        const statuses = await send(() =>
-          requests.visit((it) => {
+      status: (request, signal) =>
+        send(() =>
+          requests.visit(async (it) => {
             signal.addEventListener('abort', () => it.end());
-            return it.status(request);
+            const files = (await it.status(request)).map((status) => ({ status }));
+            return { user: this.user, files, rooms: it.roomTags() };
           }),
-        );
-        return { user: this.user, files: statuses.map((status) => ({ status })) };
-      },
+        ),
       async upload(file, source) {
         let offset = await send(() => requests.offset(file));
         while (offset < file.ref.size) {

@@ -1,8 +1,8 @@
 /** The three erasures: undisturbed, during an upload, with a crash, and while the store of files fails. */
 import type { RoomServer } from '@odradek/rooms/server';
 import { TOPICS } from './app.ts';
-import { check } from './checks.ts';
-import { nameOf, type File, type Item } from './model.ts';
+import { check, labelOf } from './checks.ts';
+import { isSurely, nameOf, type File, type Item } from './model.ts';
 import { bodyOf } from './requests.ts';
 import type { Operation, Step } from './site.ts';
 import { anyOf, newFile, textOf } from './values.ts';
@@ -18,6 +18,8 @@ export const COURSES = [
 
 /** A server takes up an unfinished erasure within this time after its start. */
 const FINISH_MS = 5000;
+/** A connected device removes its copies within this time. */
+const NOTICE_MS = 5000;
 
 interface Erasure {
   readonly text: string;
@@ -139,6 +141,20 @@ async function carryOut(
   check('erasure', result.isErased, `The result is ${textOf(result)}`);
 }
 
+async function checkDevices({ site }: Step, files: readonly File[]): Promise<void> {
+  const erased = files.filter((it) => it.source !== 'forgery' && isSurely(it, 'gone'));
+  const copies = (): string[] =>
+    site.devices
+      .filter((device) => device.isOnline)
+      .flatMap((device) =>
+        erased
+          .filter((it) => device.hasCopyOf(it))
+          .map((it) => `${device.user} keeps ${labelOf(it)}`),
+      );
+  if (copies().length > 0) await site.world.wait(NOTICE_MS);
+  check('erasure', copies().length === 0, `The connected device of ${copies()[0]}`);
+}
+
 const erasing =
   (plan: Plan): Operation[1] =>
   async (step) => {
@@ -152,8 +168,10 @@ const erasing =
     await carryOut(step, erasure, course);
     if (upload) await world.result(upload.ended);
     model.age(site.nowMs);
-    for (const file of await erasure.apply()) model.erase(file, before);
+    const files = await erasure.apply();
+    for (const file of files) model.erase(file, before);
     model.doubtFormers();
+    await checkDevices(step, files);
     site.count(course);
     return `${erasure.text}, ${course}`;
   };

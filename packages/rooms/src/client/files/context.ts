@@ -2,12 +2,14 @@ import type { Clock, Random } from '@odradek/ports';
 import type { RoomStorage } from '../storage/storage.ts';
 import type { Catalog } from './catalog.ts';
 import type { Blobs, FileServer, News, Tabs } from './ports.ts';
+import type { RoomTags } from './room-tags.ts';
 
 /** What the parts of one client's files share. */
 export interface FilesContext {
   readonly clock: Clock;
   readonly random: Random;
   readonly blobs: Blobs;
+  readonly tags: RoomTags;
   readonly server: FileServer;
   readonly storage: RoomStorage;
   readonly outbox: RoomStorage;

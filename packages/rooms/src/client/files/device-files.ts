@@ -25,6 +25,7 @@ import type { BlobLike, FilePorts, News, TabListener, Tabs } from './ports.ts';
 import { Reading, type Purpose, type ReadingContext } from './reading.ts';
 import { Reserve } from './reserve.ts';
 import { Review } from './review.ts';
+import { RoomTags } from './room-tags.ts';
 import { Space } from './space.ts';
 import { StatusWatch } from './status-watch.ts';
 import { SMALL_BYTES_MAX, Turns } from './turns.ts';
@@ -180,6 +181,7 @@ export class DeviceFiles implements FilesPart {
     const { watch, tell } = this.#context;
     if (this.#drafts.size > 0) this.#drafts.written(writtenIn(message));
     if (this.#connection !== 'online') return;
+    if (message.type === 'erased') return this.#review.erased(message.tags, message.delayMs);
     this.#changes.hear(message);
     const room = doubtedIn(message, this.#front);
     if (room !== undefined) tell({ type: 'doubt', room });
@@ -241,6 +243,7 @@ export class DeviceFiles implements FilesPart {
     });
     return {
       ...{ clock, blobs, server, storage, catalog, tabs, report },
+      tags: new RoomTags(this.#front),
       random: files.random,
       outbox: files.outbox,
       user: () => user()?.id,
@@ -271,6 +274,7 @@ export class DeviceFiles implements FilesPart {
     const connection = this.#isSuspended ? 'offline' : this.#front.status().connection;
     if (connection !== this.#connection) {
       this.#connection = connection;
+      this.#context.tags.connectionChanged();
       this.#context.watch.connectionChanged();
       this.#context.tabs.setCandidate(connection === 'online');
       this.#review.restart();

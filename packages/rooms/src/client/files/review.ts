@@ -15,7 +15,7 @@ import { idsInWrites } from './mentions.ts';
 import type { Space } from './space.ts';
 import { askStatus, type StatusWatch } from './status-watch.ts';
 
-/** A server tells a device nothing about the rooms that it has not joined. */
+/** A server announces erasures, but not that the user has lost a right in a room that the device has not joined. */
 const INTERVAL_MS = 10 * 60_000;
 /** The pause after a review grows with its size, which bounds what a busy room costs the server. */
 const PAUSE_MS = 1_000;
@@ -40,7 +40,7 @@ export class Review {
   readonly #openedJob: Job;
   readonly #openedPaths = new Set<string>();
   readonly #doubtedRooms = new Set<string>();
-  /** By room, when its second review is due. */
+  /** By room, when its next review is due. */
   readonly #secondLooks = new Map<string, number>();
   /** The files that the server has had or awaited during this connection. No restore can have come since. */
   readonly #confirmed = new Set<string>();
@@ -84,6 +84,18 @@ export class Review {
   doubt(room: string): void {
     this.#doubtedRooms.add(room);
     this.#secondLooks.set(room, this.#context.clock.monotonicMs() + SECOND_LOOK_MS);
+    this.#job.wake();
+  }
+
+  /** All tabs get the server's notice. The one that has subscribed may have closed, so an unknown tag can stand for any room. */
+  erased(erasedTags: readonly string[], delayMs: number): void {
+    const { catalog, clock, tags, isLeading } = this.#context;
+    const dueMs = clock.monotonicMs() + delayMs;
+    const rooms = erasedTags.flatMap((tag) => tags.roomOf(tag) ?? []);
+    if (rooms.length < erasedTags.length && isLeading())
+      for (const { room } of catalog.list(() => true)) rooms.push(room);
+    for (const room of rooms)
+      this.#secondLooks.set(room, Math.min(dueMs, this.#secondLooks.get(room) ?? Infinity));
     this.#job.wake();
   }
 

@@ -35,7 +35,7 @@ const INTERVAL_SHARE = 0.25;
 
 /** Takes any number of files. The answers are in their order. */
 export async function askStatus(
-  { server, user, clock }: FilesContext,
+  { server, user, clock, tags }: FilesContext,
   files: StatusRequest['files'],
   signal: AbortSignalLike,
   waitMs?: number,
@@ -50,6 +50,7 @@ export async function askStatus(
     throwIfAborted(signal);
     if (reply.files?.length !== batch.length) throw new Error('the answer is not of a room server');
     if (reply.user !== user()) throw new HttpFailure(401, 'another user is signed in');
+    tags.subscribe(reply.rooms);
     answers.push(...reply.files);
   }
   return answers;

@@ -222,12 +222,15 @@ export class RoomSession {
       }
       case 'signal':
         return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
+      case 'copies':
+        return this.#server.welcome?.takesCopies ? this.#server.send(message) : undefined;
       case 'resume':
         return this.wake();
     }
   }
 
   #receive(message: FromServer): void {
+    if (message.type === 'erased') return this.#broadcast(message);
     if (message.type === 'written' || message.type === 'refused') {
       const room = this.#outbox.pending.get(message.sequence)?.room;
       this.#sender.answered(message);

@@ -2,7 +2,14 @@
 import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
 import { PATHS_LENGTH_MAX, PATHS_MAX } from '../../records/field-paths.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
-import { BOUNDS_MAX, PAGE_RECORDS_MAX, VERIFIED_MAX, type FromPage } from '../../wire/messages.ts';
+import {
+  BOUNDS_MAX,
+  PAGE_RECORDS_MAX,
+  ROOM_TAGS_MAX,
+  ROOM_TAG_DIGITS,
+  VERIFIED_MAX,
+  type FromPage,
+} from '../../wire/messages.ts';
 import { OFFERED_ROWS_MAX, OFFER_CHARACTERS } from '../../wire/references.ts';
 
 type Check = (value: unknown) => boolean;
@@ -59,6 +66,10 @@ const FIELDS: {
     early: optional((value) => Array.isArray(value) && value.every(mayBeEarly)),
   },
   token: { token: anyText },
+  copies: {
+    tags: (value) =>
+      Array.isArray(value) && value.length <= ROOM_TAGS_MAX && value.every(text(ROOM_TAG_DIGITS)),
+  },
   ping: {},
   pong: {},
   join: { room: name },

@@ -57,6 +57,7 @@ export function welcomeEndOf({ app, pageLimits }: Services): string {
     withdraws: true,
     reviews: true,
     takesEarly: true,
+    takesCopies: app.hasFiles || undefined,
     topics: [...app.topics.keys()],
     patterns: app.mutatedTopics?.size ? app.viewed : undefined,
   };
@@ -202,7 +203,9 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     const recheckAtMs =
       this.#recheckAtMs! - services.clock.monotonicMs() + services.clock.wallTimeMs();
     const isHidden = this.rooms!.presence?.isHidden ?? false;
-    return { user, member, writer: this.writer!.id, login, recheckAtMs, isHidden, rooms };
+    const saved = { user, member, writer: this.writer!.id, login, recheckAtMs, isHidden, rooms };
+    const copies = services.files?.notices.tagsOf(this);
+    return copies ? { ...saved, copies } : saved;
   }
 
   /** Takes the place of `hello`. Throws if the logs have changed. `resumeWatches` must follow. */
@@ -217,7 +220,9 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   resumeWatches(saved: SavedPage): void {
-    if (!this.changes.isClosed) this.rooms!.resumeWatches!(saved.rooms);
+    if (this.changes.isClosed) return;
+    if (saved.copies) this.services.files?.notices.subscribe(this, saved.copies);
+    this.rooms!.resumeWatches!(saved.rooms);
   }
 
   onAlarm(): void {
@@ -257,6 +262,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     this.#pages.alarms.clear(this);
     this.login?.close();
     this.rooms?.close();
+    this.services.files?.notices.unsubscribe(this);
     this.#pages.remove(this);
   }
 
@@ -341,6 +347,8 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
     }
     if (message.type === 'ping') return this.output.send({ type: 'pong' });
     if (message.type === 'pong') return;
+    if (message.type === 'copies')
+      return this.services.files?.notices.subscribe(this, message.tags);
     const wasShown = this.rooms.presence?.isShown;
     this.rooms.handle(message, body);
     if (!wasShown && this.rooms.presence?.isShown) this.#beatLater();

@@ -20,7 +20,10 @@ import type { SavedPage, SavedRoom } from './saved-page.ts';
 
 const DESCRIBED_ROOMS_MAX = 50;
 
-export type RoomMessage = Exclude<FromPage, { type: 'hello' | 'token' | 'ping' | 'pong' }>;
+export type RoomMessage = Exclude<
+  FromPage,
+  { type: 'hello' | 'token' | 'copies' | 'ping' | 'pong' }
+>;
 
 type Always =
   | 'writes'

@@ -15,6 +15,8 @@ export interface SavedPage {
   /** Whether the page has stopped answering, so that others do not see its presence. */
   readonly isHidden: boolean;
   readonly rooms: readonly SavedRoom[];
+  /** The tags of the rooms whose files the page has. */
+  readonly copies?: readonly string[];
 }
 
 export interface SavedLogin {

@@ -9,6 +9,7 @@ import { firstReferrer, isReferenced } from '../log/file-records.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { atPartition, atRoom, type InPartition } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
+import { listFiles, listedFiles, unlistFiles } from './listed-files.ts';
 import { inSteps } from './steps.ts';
 
 interface NamedFile {
@@ -30,12 +31,15 @@ async function eraseAll(
   files: readonly NamedFile[],
   isNeeded: (file: NamedFile) => Promise<boolean>,
 ): Promise<number> {
-  const { contents, claim } = services.files!;
-  if (files.length === 0 || (await claim()) === 'later') return files.length;
-  await inSteps(files, async (file) => {
-    if (!(await isNeeded(file))) await contents.erase(file.room, file.id);
-  });
-  return 0;
+  const { contents, claim, notices } = services.files!;
+  if (files.length === 0) return 0;
+  const mayErase = (await claim()) !== 'later';
+  if (mayErase)
+    await inSteps(files, async (file) => {
+      if (!(await isNeeded(file))) await contents.erase(file.room, file.id);
+    });
+  await notices.announce(new Set(files.map(({ room }) => room)));
+  return mayErase ? 0 : files.length;
 }
 
 /** Erases those of the files to which no record refers. Resolves with false if it may not. */
@@ -83,19 +87,23 @@ export async function eraseFilesOfRoom(
       ),
     );
   }
+  const listed = await listedFiles(services, (it) => it.type === 'room' && it.room === room);
+  for (const { id } of listed) ids.add(id);
   if (!(await isStillWanted())) return true;
-  if (!sparesReferenced) {
-    const files = Array.from(ids, (id) => ({ room, id }));
-    return (await eraseAll(services, files, async () => false)) === 0;
-  }
-  for (const id of referenced) ids.delete(id);
-  return eraseUnreferenced(services, room, ids);
+  if (sparesReferenced) for (const id of referenced) ids.delete(id);
+  const files = Array.from(ids, (id) => ({ room, id }));
+  const isErased = sparesReferenced
+    ? await eraseUnreferenced(services, room, ids)
+    : (await eraseAll(services, files, async () => false)) === 0;
+  if (isErased) await unlistFiles(services, listed);
+  else await listFiles(services, 'room', files);
+  return isErased;
 }
 
 /** By the id of a topic, the offsets at which its partitions ended. */
 export type LogEnds = Readonly<Record<string, readonly number[]>>;
 
-/** Resolves as `eraseAll` does. Of the files without bytes, a postponed erasure takes those with a reference before `ends`. */
+/** Resolves as `eraseAll` does. Of the files without bytes, a postponed erasure takes those that are listed or have a reference before `ends`. */
 export type EraseFilesOfOwner = (
   owner: string,
   kept: Kept,
@@ -121,8 +129,18 @@ export function ownedFileEraser(services: Services): EraseFilesOfOwner {
         (await ownedIn({ ...place, owner, ends: postponed?.ends })).forEach(add);
     for await (const file of services.files!.contents.list())
       if (isOwnerOf(owner, file.id)) add(file);
+    const listed = await listedFiles(
+      services,
+      (it) => it.type === 'owner' && isOwnerOf(owner, it.id),
+    );
+    listed.forEach(add);
     if (postponed && !(await postponed.isStillWanted())) return 0;
-    return eraseAll(services, [...files.values()], (file) => isNeeded({ ...file, ...kept }));
+    const left = await eraseAll(services, [...files.values()], (file) =>
+      isNeeded({ ...file, ...kept }),
+    );
+    if (left === 0) await unlistFiles(services, listed);
+    else await listFiles(services, 'owner', [...files.values()]);
+    return left;
   };
 }
 

@@ -1,6 +1,7 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { RoomLog } from '../log/writes/appender.ts';
 import { eraseFilesOfRoom } from './attachments.ts';
+import { listFilesOfRoom } from './listed-files.ts';
 import { lacksItsFiles, postpone } from './postponed-files.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
@@ -48,6 +49,7 @@ export async function finishDeletion(
   topics: readonly string[],
   isLate = true,
 ): Promise<{ readonly isErased: boolean }> {
+  if (await lacksItsFiles(services)) await listFilesOfRoom(services, topics, room);
   const all = logsOf(services, topics, room);
   const deletions = all.map((log) => {
     const { client, topicId } = log.partition;

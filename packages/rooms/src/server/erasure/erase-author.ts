@@ -12,6 +12,7 @@ import type { AuthorErasure, EraseOptions } from './api.ts';
 import type { EraseFilesOfOwner } from './attachments.ts';
 import { eraseFromFiles } from './files.ts';
 import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
+import { ownedFileLister } from './listed-files.ts';
 import {
   erasePartition,
   type ErasedPartition,
@@ -51,6 +52,7 @@ interface Parts {
   readonly eraseStores: EraseStores;
   /** Undefined in an app without files. */
   readonly eraseFiles: EraseFilesOfOwner | undefined;
+  readonly listFiles: (owner: string) => Promise<void>;
   readonly postponeFiles: PostponeFilesOfOwner;
   readonly erase: Call<PartitionErasure, ErasedPartition | undefined>;
   readonly whenErased: Call<InPartition, void>;
@@ -90,6 +92,7 @@ export function authorEraser(
     services,
     eraseStores,
     eraseFiles,
+    listFiles: ownedFileLister(services),
     postponeFiles: ownedFilePostponer(services),
     erase: atPartition(services, 'erase author', (it) => erasePartition(services, it)),
     whenErased: atPartition(services, 'erase store', (it) =>
@@ -167,6 +170,7 @@ async function eraseEverywhere(
 ): Promise<Remaining[]> {
   const { services } = parts;
   await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
+  if (await lacksItsFiles(services)) await parts.listFiles(author);
 
   const remaining: Remaining[] = [];
   for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));

@@ -2,6 +2,7 @@
 import type { ByteRange } from '@odradek/ports';
 import type { User } from '../../app/rules.ts';
 import type { FileRef } from '../../files/reference.ts';
+import type { FromServer } from '../../wire/messages.ts';
 import type { Refused } from '../log/writes/write.ts';
 
 /** Answers from the store of rooms, on whichever server has the room. Each call rejects if it cannot tell. */
@@ -30,7 +31,24 @@ export interface FileCollector {
   run(): Promise<never>;
 }
 
+/** A connected page that has copies of files. */
+export interface CopyHolder {
+  readonly output: { send(message: FromServer): void };
+}
+
+/** Prompts pages to review their copies after an erasure. */
+export interface ErasureNotices {
+  /** Whoever knows a room's tag can learn when files are erased there. All servers of the app give the same. */
+  tagOf(room: string): string;
+  subscribe(page: CopyHolder, tags: readonly string[]): void;
+  tagsOf(page: CopyHolder): string[] | undefined;
+  unsubscribe(page: CopyHolder): void;
+  /** Resolves when a crash of this server can no longer keep the notice from the others. */
+  announce(rooms: ReadonlySet<string>): Promise<void>;
+}
+
 export interface Files {
+  readonly notices: ErasureNotices;
   readonly collector: FileCollector;
   readonly claim: () => Promise<StoreClaim>;
   readonly references: FileReferences;

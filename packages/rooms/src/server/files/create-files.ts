@@ -1,15 +1,22 @@
 /** Puts together what a server needs for an app with files. */
 import type { BlobStore } from '@odradek/ports';
+import type { ControlChannel } from '../log/control-channel.ts';
 import type { Services } from '../services.ts';
 import type { Files } from './api.ts';
 import { Collector } from './collector/collector.ts';
 import { Renewals } from './collector/renewals.ts';
 import { StoreClaims } from './collector/store-claim.ts';
 import { createFileContents } from './contents/index.ts';
+import { RoomErasureNotices } from './erasure-notices.ts';
 import type { BlobsPlace } from './labelled-store.ts';
 import { createFileReferences } from './references/references.ts';
 
-export function createFiles(services: Services, blobs: BlobStore, place?: BlobsPlace): Files {
+export function createFiles(
+  services: Services,
+  blobs: BlobStore,
+  place?: BlobsPlace,
+  channel?: ControlChannel,
+): Files {
   const { subtleCrypto } = services.cluster.host;
   const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
   const claims = new StoreClaims(services, blobs, place?.restoredMs);
@@ -25,6 +32,7 @@ export function createFiles(services: Services, blobs: BlobStore, place?: BlobsP
       },
     },
     claim: () => claims.check(),
+    notices: new RoomErasureNotices(services, channel),
     references: createFileReferences(services),
     collector: new Collector(services, { contents, claims, renewals }),
   };

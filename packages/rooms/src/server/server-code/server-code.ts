@@ -4,6 +4,7 @@ import type { RecheckOptions, RoomServer } from '../api.ts';
 import { CallTracer } from './call-errors.ts';
 import { CallOrder } from './call-order.ts';
 import { ownedFileEraser } from '../erasure/attachments.ts';
+import { dropListed } from '../erasure/listed-files.ts';
 import { dropPostponed, erasePostponed } from '../erasure/postponed-files.ts';
 import { authorEraser } from '../erasure/erase-author.ts';
 import { storeEraser } from '../erasure/stores.ts';
@@ -46,6 +47,7 @@ export function serverCodeOf(
   // It rejects only if the server does not start, or when it closes.
   ready.then(() => unfinished.watch(finish)).catch(() => {});
   if (services.app.retiredFiles) ready.then(() => dropPostponed(services)).catch(() => {});
+  if (services.app.retiredFiles) ready.then(() => dropListed(services)).catch(() => {});
   if (eraseFiles) erasePostponed(services, eraseFiles, ready).catch(() => {});
   return {
     room: (name) => new TracedRoom(tracer, name, roomParts),

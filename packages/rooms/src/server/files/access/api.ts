@@ -1,6 +1,6 @@
 /** What users can do with the bytes of files. The handler of HTTP only translates it (files/protocol.ts). */
 import type { ByteRange } from '@odradek/ports';
-import type { FileStatus, StatusRequest } from '../../../files/protocol.ts';
+import type { FileStatus, StatusReply, StatusRequest } from '../../../files/protocol.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { Identity } from '../../connections/api.ts';
 
@@ -26,6 +26,8 @@ export interface ReadyFile {
 export interface FileVisit {
   readonly identity: Identity;
   status(request: StatusRequest): Promise<readonly FileStatus[]>;
+  /** For the rooms in which `status` has found a file that the user may have. */
+  roomTags(): StatusReply['rooms'];
   /** Like `append`, it first ends an earlier request for the same upload, whose connection may be dead. */
   uploadOf(place: FilePlace): Promise<UploadState>;
   /** The caller disposes of what is left of `body`. */

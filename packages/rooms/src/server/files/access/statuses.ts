@@ -4,6 +4,7 @@ import {
   STATUS_FILES_MAX,
   STATUS_WAIT_MS_MAX,
   type FileStatus,
+  type StatusReply,
   type StatusRequest,
 } from '../../../files/protocol.ts';
 import type { FileRef } from '../../../files/reference.ts';
@@ -62,11 +63,18 @@ export async function statusesOf(
   }
 }
 
+export function roomTagsOf({ roomsWithFiles, parts }: Visitor): StatusReply['rooms'] {
+  if (roomsWithFiles.size === 0) return undefined;
+  return Array.from(roomsWithFiles, (room) => ({ room, tag: parts.notices.tagOf(room) }));
+}
+
 async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
-  const { contents, services } = visitor.parts;
+  const { contents, references, services } = visitor.parts;
+  const { roomsWithFiles } = visitor;
   const isOwner = isOwn(visitor, place);
   const file = await (isOwner ? ownFile : visibleFile)(visitor, place);
   if (file !== undefined) {
+    roomsWithFiles.add(place.room);
     const status = await availabilityOf(services, place.room, file);
     // Once the upload is complete, the owner has no more rights than others.
     const isHidden = isOwner && status === 'ready' && !(await visibleFile(visitor, place));
@@ -74,6 +82,10 @@ async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
   }
   // The owner's device may still have bytes that it must erase, too.
   const isGone = isOwner && (await contents.isGone(place.room, idInFileKey(place.key)));
+  // That device also keeps a file whose record was removed before the upload.
+  const mayBeOrphan = isOwner && !isGone && !roomsWithFiles.has(place.room);
+  if (mayBeOrphan && (await references.firstUseMs(place.room, place.key)) !== undefined)
+    roomsWithFiles.add(place.room);
   return { place, status: isGone ? 'gone' : 'unknown' };
 }
 

@@ -20,6 +20,8 @@ export class Visitor {
   readonly changes: Changes;
   /** Set by `signIn`. */
   identity!: Identity;
+  /** The rooms in which this request has found a file that the user may have. */
+  readonly roomsWithFiles: Set<string> = new Set();
   readonly #identify: () => Promise<Identity | undefined>;
   readonly #releases: (() => void)[] = [];
   #account: Account | undefined;
