@@ -28,3 +28,13 @@ it('tells the original from the copy that 94d9189b has restored', async () => {
     expect(await broker.room('album/1').delete()).toEqual({ isErased: name === 'original' });
   }
 });
+
+it('blocks the files without bytes that a version without files has listed', async () => {
+  const dataDir = (await newPlace())('data');
+  await unpack(await storedData<StoredFiles>('listed-files-d3e37f90'), dataDir);
+  const keys = () => keysOf(objectsIn(join(dataDir, '~files'), 'app-app/'));
+  const roomOf = (key: string): string => Buffer.from(key.split('/').at(-3)!, 'hex').toString();
+  const erased = async () => (await keys()).filter((key) => key.endsWith('/gone')).map(roomOf);
+  await brokerWith({ dataDir });
+  await expect.poll(erased, SOON).toEqual(['of/ann', 'of/ann', 'of/bob', 'of/cy', 'of/cy']);
+});
