@@ -165,6 +165,8 @@ const erasing =
     const erasure = plan(step, upload?.event);
     if (erasure === undefined) return undefined;
     const before = model.items;
+    const connected = site.devices.filter((it) => it.isOnline);
+    const copied = model.files.filter((file) => connected.some((it) => it.hasCopyOf(file)));
     await carryOut(step, erasure, course);
     if (upload) await world.result(upload.ended);
     model.age(site.nowMs);
@@ -172,6 +174,8 @@ const erasing =
     for (const file of files) model.erase(file, before);
     model.doubtFormers();
     await checkDevices(step, files);
+    if (files.some((it) => copied.includes(it) && isSurely(it, 'gone')))
+      site.count('erased copy of a device');
     site.count(course);
     return `${erasure.text}, ${course}`;
   };

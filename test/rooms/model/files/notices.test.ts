@@ -80,6 +80,17 @@ describe('an erasure', () => {
     expect(bob.hasCopyOf(file)).toBe(false);
   });
 
+  it('reaches a device that was offline when it connects', async () => {
+    const { world, file, deviceWith, erase } = await start();
+    const bob = await deviceWith('bob', file);
+    bob.setOnline(false);
+    await erase();
+    expect(bob.hasCopyOf(file)).toBe(true);
+    bob.setOnline(true);
+    await world.wait(SOON_MS);
+    expect(bob.hasCopyOf(file)).toBe(false);
+  });
+
   it('reaches a device whose subscription arrives after it', async () => {
     const { world, file, deviceWith, run, erase } = await start();
     const bob = await deviceWith('bob');
