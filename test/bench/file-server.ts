@@ -17,7 +17,7 @@ const server = createServer();
 
 /** Pipes a request into a file that it flushes once, at the end, or a file into a response. */
 async function serveBare(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  const path = join(folder, basename(request.url!));
+  const path = join(folder, basename(request.url!, '?unchecked'));
   if (request.method === 'GET') return pipeline(createReadStream(path), response);
   const hash = createHash('sha256');
   if (kind === 'bare with SHA-256') request.on('data', (chunk: Buffer) => hash.update(chunk));

@@ -110,7 +110,7 @@ async function send(base: string, file: FileRef, block: Buffer): Promise<void> {
 
 async function receive(base: string, file: FileRef): Promise<void> {
   const headers = { authorization: `Bearer ${USER}` };
-  const sent = request(`${base}/content/bench/${fileKeyOf(file)}`, { headers }).end();
+  const sent = request(`${base}/content/bench/${fileKeyOf(file)}?unchecked`, { headers }).end();
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   let bytes = 0;
   response.on('data', (chunk: Buffer) => (bytes += chunk.length));

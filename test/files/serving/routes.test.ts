@@ -30,6 +30,28 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
     expect(site.logger.problems).not.toMatch(/fail/);
   });
 
+  it('gives out no damaged block, unless the reader checks the hash itself', async () => {
+    const bytes = large.subarray(0, 2 * MIB + 10);
+    const file = await site.store(bytes);
+    const key = [...site.blobs.objects.keys()].find((it) => it.includes(`${file.id}/part-`))!;
+    const stored = await bytesIn(await site.blobs.get(key));
+    stored[MIB + 5]! ^= 1;
+    await site.blobs.put(key, [stored]);
+    async function get(range: string, query = ''): Promise<Buffer> {
+      const headers = { range: `bytes=${range}` };
+      const response = await site.ask('bob', pathOf('content', file) + query, { headers });
+      if (!response.ok) throw new Error(await response.text());
+      return Buffer.from(await response.arrayBuffer());
+    }
+    for (const range of [`${MIB + 5}-${MIB + 5}`, '0-'])
+      await expect(get(range).then(({ length }) => length)).rejects.toThrow();
+    expect(site.logger.problems).toContain('a stored file is damaged');
+    const reading = (await site.room.readFile(file)).bytes();
+    await expect(reading).rejects.toMatchObject({ problem: 'Damaged' });
+    expect(await get('-5')).toEqual(bytes.subarray(-5));
+    expect((await get('0-', '?unchecked')).length).toBe(bytes.length);
+  });
+
   it('takes only the right bytes, from the owner, for a record', async () => {
     const { patch, refer } = site;
     const file = await refer(digits);

@@ -137,6 +137,10 @@ describe('a draft', () => {
     const file = await ann.attach(10);
     ann.storage.quota = 0;
     expect([await ann.files.discard(file), ann.storage.bytes]).toEqual([true, 0]);
+    server.expect(file);
+    ann.show(file);
+    await server.pass(1);
+    expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
   });
 
   it('goes after 30 days or when it is discarded, unless a write refers to it', async () => {
@@ -153,6 +157,17 @@ describe('a draft', () => {
       await server.pass(1);
       expect(ann.storage.bytes).toBe(bytes);
     }
+    expect(ann.errors).toMatchObject([{ errorName: 'FileEvicted' }]);
+  });
+
+  it('is reported if it is written again after its failed upload was discarded', async () => {
+    server.onChunk = () => Promise.reject(new HttpFailure(403, 'no'));
+    const file = await uploaded(10);
+    await ann.files.discard(file);
+    const write = { outcome: { state: 'sent' }, body: Buffer.from(JSON.stringify(file.ref)) };
+    ann.files.hear({ type: 'writes', set: [write] } as never);
+    await server.pass(1);
+    expect(ann.errors).toMatchObject([{ errorName: 'UploadRefused' }, { errorName: 'FileDiscarded' }]);
   });
 
   it("is not discarded if the app's backend has just referred to it", async () => {
@@ -231,6 +246,7 @@ describe('a file whose row is deleted before its upload ends', () => {
     ann.storage.quota = MIB;
     await Promise.all([ann.attach(10), server.pass(10)]);
     expect(ann.storage.bytes).toBe(10);
+    expect(ann.errors).toMatchObject([{ errorName: 'FileEvicted' }]);
   });
 });
 

@@ -30,7 +30,8 @@ export async function serveContent(call: Call, { file, read }: ReadyFile): Promi
     'referrer-policy': 'no-referrer',
     ...(range && { 'content-range': `bytes ${range.start}-${range.end - 1}/${file.size}` }),
   };
-  const body = call.method === 'GET' ? withHttpErrors(await read(range)) : undefined;
+  const check = call.query.has('unchecked') ? 'lengths' : 'hashes';
+  const body = call.method === 'GET' ? withHttpErrors(await read(range, check)) : undefined;
   return { status: range ? 206 : 200, headers, body, givesChunks: true };
 }
 

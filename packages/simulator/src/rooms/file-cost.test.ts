@@ -42,6 +42,16 @@ describe('the status of many files', () => {
     },
   );
 
+  it('behind many hidden rows needs few parses when it is asked again', async () => {
+    const { images, put, statuses, statusesFor } = await startGallery();
+    for (const at of numbers(16)) await put(`hidden ${at}`, { images, isPrivate: true });
+    await put('a', { images });
+    await statuses('bob', images);
+    expect(await statusesFor('bob')).toEqual(['pending']);
+    await put('a', { images, isPrivate: true });
+    expect(await statuses('bob', images.slice(0, 1))).toEqual(['unknown']);
+  });
+
   it('in a row of an earlier version needs few parses', async () => {
     const { images, put, restart, statusesFor } = await startGallery();
     await put('a', { images });

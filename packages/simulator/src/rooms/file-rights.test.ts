@@ -16,7 +16,7 @@ import {
   startAttachments,
 } from '../testing/attachment-world.ts';
 import { backUp } from '../testing/backups.ts';
-import { watched } from '../testing/client-page.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
 import { TestStream, outcomeOf } from '../testing/stream-world.ts';
 import { numbers } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
@@ -235,6 +235,23 @@ describe('writing', () => {
     expect(await verdict(bob.publish(events, { value: { photo } }))).toMatch(NOT_VISIBLE);
   });
 
+  it('tells a page if a restore has lost the record that allowed its write', async () => {
+    const { world, verdict, stored } = await startAttachments();
+    const restore = await backUp(world);
+    const photo = await stored('a');
+    const page = new ClientPage(world, 'bob');
+    const front = page.front();
+    const refused: unknown[] = [];
+    front.onRefused((write) => void refused.push(write));
+    await page.lead();
+    const bob = front.room(ROOM);
+    watched(bob.timeline(events));
+    expect(await verdict(bob.publish(events, { value: { photo } }))).toBe('sent');
+    await restore();
+    await world.until(() => refused.length > 0);
+    expect(refused).toMatchObject([{ errorName: 'NotAllowed' }]);
+  });
+
   it('accepts a write that is sent again after a restore', async () => {
     const { world, run, open, verdict, newFile, upload, status } = await startAttachments();
     const restore = await backUp(world);
@@ -271,6 +288,29 @@ describe('quotas', () => {
     expect(await verdict(ann.mutate(setPhoto, { from: 'a', to: 'd', photo }))).toMatch(/^Quota/);
     await world.wait(UNUSED_MS + 1000);
     expect(await write('d', photo)).toBe('sent');
+  });
+
+  it('count each referenced file after a rebuild, and the collector removes the forgotten ones', async () => {
+    const settings = { 'log.cleaner.backoff.ms': '500' };
+    const { world, run, open, verdict, newFile, stored, put, restart, hasBytes } = await startAttachments(appOf(OF_FILES), { settings });
+    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+    const lags = { 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '500' };
+    await run(admin.alterConfig({ topic: 'cards' }, lags));
+    await stored('kept');
+    const removed = await stored('a');
+    for (const other of numbers(3)) {
+      await put('a', { other });
+      await world.wait(2000);
+    }
+    world.servers[0]!.kill();
+    world.servers[0]!.store.lose();
+    await restart(undefined, 'kill');
+    const ann = await open('ann');
+    const write = (size: number) => verdict(ann.publish(cards, { key: 'b', value: { photo: newFile('ann', size) } }));
+    expect(await write(23_001)).toMatch(/^QuotaExceeded/);
+    expect([await write(23_000), hasBytes(removed)]).toEqual(['sent', true]);
+    await world.wait(UNUSED_MS * 1.5);
+    expect(hasBytes(removed)).toBe(false);
   });
 
   it('are freed by deleting a room, but not a stream, whose files stay for a while', async () => {

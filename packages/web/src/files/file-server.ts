@@ -47,7 +47,8 @@ async function* download(
   try {
     const headers: Record<string, string> = offset > 0 ? { range: `bytes=${offset}-` } : {};
     const response = await requests.send(
-      { method: 'GET', route: `content/${path}`, headers },
+      // The device checks the hash of the whole file.
+{ method: 'GET', route: `content/${path}`, query: 'unchecked', headers },
       exchange,
     );
     const reader = response.body!.getReader();

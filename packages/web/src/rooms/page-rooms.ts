@@ -20,6 +20,7 @@ import { within } from '../timing.ts';
 import { fileDatabaseOf, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
 import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
+import { watchIdleUploads } from './idle-uploads.ts';
 import { LastWrites } from './last-writes.ts';
 import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
 import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
@@ -211,6 +212,11 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     // The leader may be hidden, with slow timers, when the user returns to this tab.
     const resume = (): void => this.front.resume();
     this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume), announceClient(this.front)];
+    const countFiles = async (): Promise<Unsent[]> => {
+      if (files.storage) return (await files.storage.exists()) ? [await countUnsentFiles(files.storage)] : [];
+      return files.storageName && !data.guard.options.register.failure ? countFilesOf(files.storageName) : [];
+    };
+    this.#cleanUps.push(watchIdleUploads(host.clock, countFiles, (error) => this.#report(error)));
   }
 
   readonly room: Rooms['room'] = (name) => this.front.room(name);

@@ -2,7 +2,7 @@
 import type { Clock } from '@odradek/ports';
 import type { Failure } from '../errors.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { noteDiscard } from './discards.ts';
+import { Discards } from './discards.ts';
 import { entryMachine, type EntryEvent } from './entry.machine.ts';
 import { isFull } from './failures.ts';
 import { CACHED, blocksTableOf, isUnsent, lacksRecord, tableOf, type Entry } from './format.ts';
@@ -26,6 +26,7 @@ type Decide = (
 export class Catalog {
   /** If it is set, the entries that the next `reload` misses are lost, and not removed by another tab. */
   mayBeCleared = false;
+  readonly discards: Discards;
   readonly #options: CatalogOptions;
   readonly #entries = new Map<string, Entry>();
   /** Drafts that count as 'uploading' in this tab, although a full device could not store that. */
@@ -35,6 +36,7 @@ export class Catalog {
 
   constructor(options: CatalogOptions) {
     this.#options = options;
+this.discards = new Discards(options.storage);
   }
 
   get(path: string): Entry | undefined {
@@ -83,7 +85,7 @@ export class Catalog {
   send(seen: Entry, event: EntryEvent, failure?: Failure): Promise<void> {
     const state = entryMachine.states[seen.state].on![event];
     if (state === 'ignored') return Promise.resolve();
-    const isDiscard = state === 'removed' && lacksRecord(seen) && event !== 'file.erased';
+    const isDiscard = state === 'removed' && seen.state !== 'cached' && event !== 'file.erased';
     const decide = (entry: Entry | undefined): Entry | undefined => {
       if (entry?.state !== seen.state || (event === 'space.needed' && entry.isKept)) return entry;
       if (state === 'removed') return undefined;
@@ -92,16 +94,19 @@ export class Catalog {
     };
     const decideAndNote: Decide = async (before, transaction) => {
       const after = decide(before);
-      if (isDiscard && before && !after) await noteDiscard(transaction, before);
+      if (isDiscard && before && !after) await this.discards.note(transaction, before);
       return after;
     };
-    return this.change(seen.path, 'strict', decideAndNote, event).catch((error: unknown) => {
+    return this.change(seen.path, 'strict', decideAndNote, event).catch(async (error: unknown) => {
       // The lack of space for a note must not keep the user from freeing space.
-      if (isFull(error) && isDiscard) return this.change(seen.path, 'strict', decide, event);
+      if (isFull(error) && isDiscard) {
+await this.change(seen.path, 'strict', decide, event);
+return this.get(seen.path) ? undefined : this.discards.noteAfterRemoval(seen);
+}
       if (isFull(error) && event === 'record.removed') return undefined;
       // A device that is full of unsent files gets space only by uploading them.
       if (isFull(error) && event === 'server.has' && !seen.isKept)
-        return this.change(seen.path, 'strict', () => undefined, 'space.needed');
+        return this.change(seen.path, 'strict', () => undefined, isUnsent(seen) ? 'space.needed' : event);
       if (!isFull(error) || event !== 'server.awaits') throw error;
       this.#queuedDrafts.add(seen.path);
       return this.refresh(seen.path, event);

@@ -16,7 +16,7 @@ import { Catalog } from './catalog.ts';
 import type { FilesContext } from './context.ts';
 import { Drafts } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
-import { closedError, discardError, fileError, statusOf, throwIfAborted } from './failures.ts';
+import { closedError, discardError, evictionError, fileError, statusOf, throwIfAborted } from './failures.ts';
 import { isUnsent, type Entry, type RoomFile } from './format.ts';
 import { RecentChanges, doubtedIn, referredIn, writtenIn } from './hints.ts';
 import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';
@@ -323,5 +323,7 @@ export class DeviceFiles implements FilesPart {
       event === 'storage.cleared' || event === 'server.awaits' || event === 'upload.refused';
     if (!entry && isUnsent(before!) && isLoss)
       report(fileError(before!, 'StorageCleared', 'the storage was cleared before its upload'));
+    const eviction = entry ? undefined : evictionError(before!, event);
+    if (eviction) report(eviction);
   }
 }

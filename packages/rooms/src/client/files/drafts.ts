@@ -2,7 +2,6 @@
 import type { AbortSignalLike } from '@odradek/ports';
 import type { FileStatus } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
-import { takeDiscards } from './discards.ts';
 import type { EntryEvent } from './entry.machine.ts';
 import { lacksRecord, type Entry } from './format.ts';
 import { idsInWrites } from './mentions.ts';
@@ -58,8 +57,8 @@ export class Drafts {
 
   /** Records refer to these files. All tabs report those that were discarded. */
   findDiscarded(ids: readonly string[]): void {
-    const { storage, tell, report } = this.#context;
-    takeDiscards(storage, new Set(ids))
+    const { catalog, tell, report } = this.#context;
+    catalog.discards.take(new Set(ids))
       .then((discards) => discards.forEach((discard) => tell({ type: 'discarded', ...discard })))
       .catch(report);
   }
@@ -86,7 +85,7 @@ export class Drafts {
     const entry = catalog.get(path);
     if (entry === undefined) return true;
     if (lacksRecord(entry) && (await this.#mayBeNeeded(entry, signal))) return false;
-    await catalog.send(entry, 'file.unwanted');
+    await catalog.send(entry, 'file.discarded');
     return catalog.get(path) === undefined;
   }
 

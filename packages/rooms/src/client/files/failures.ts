@@ -1,7 +1,8 @@
 import { ClientClosed } from '@odradek/client/client-errors';
 import type { AbortSignalLike } from '@odradek/ports';
 import { RoomError } from '../errors.ts';
-import type { Discard, RoomFile } from './format.ts';
+import type { EntryEvent } from './entry.machine.ts';
+import type { Discard, Entry, RoomFile } from './format.ts';
 
 /** A client that cannot log in also has the status 401, although it has sent nothing. */
 export class HttpFailure extends Error {
@@ -28,6 +29,15 @@ export const fileError = ({ room, ref }: RoomFile, errorName: string, reason: st
 export function discardError({ room, id }: Discard): RoomError {
   const reason = `a record refers to the file ${id}, which was discarded before its upload: attach it again`;
   return new RoomError({ errorName: 'FileDiscarded', reason }, room);
+}
+
+/** Undefined unless the event has removed a file's only copy without the app's request. */
+export function evictionError(removed: Entry, event: EntryEvent | undefined): RoomError | undefined {
+  if (event === 'file.unwanted' && removed.state !== 'cached')
+    return fileError(removed, 'FileEvicted', 'it was never uploaded, and was unused for 30 days');
+  if (event === 'space.needed' && removed.state === 'orphaned')
+    return fileError(removed, 'FileEvicted', 'it lost its record before its upload, and its space was needed');
+  return undefined;
 }
 
 export const closedError = (): ClientClosed => new ClientClosed('the client is closed');

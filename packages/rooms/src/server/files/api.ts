@@ -110,11 +110,12 @@ export interface FileContents {
     file: Pick<FileRef, 'id' | 'name' | 'type'>,
     body: AsyncIterable<Uint8Array>,
   ): Promise<FileRef>;
-  /** Undefined unless the file is ready. The loop throws if bytes are missing. */
+  /** Undefined unless the file is ready. The loop throws if bytes are missing or damaged. 'lengths' is for a reader that checks the hash itself. */
   read(
     room: string,
     file: FileRef,
     range?: ByteRange,
+    check?: 'hashes' | 'lengths',
   ): Promise<AsyncIterable<Uint8Array> | undefined>;
   /** Those of one room, or of all. */
   list(room?: string): AsyncIterable<StoredFile>;

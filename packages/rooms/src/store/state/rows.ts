@@ -139,6 +139,13 @@ export class Rows {
     return this.#at(room.key, place);
   }
 
+  /** Undefined if the row is missing or deleted. It does not read the row's value. */
+  offsetOf(name: string, key: string): number | undefined {
+    const room = this.#rooms.get(name);
+    const place = room.id === 0 ? undefined : this.#shared.table.get(placeKeyOf(room.key, key), PLACE);
+    return place === undefined || place[3] === 0 ? undefined : place[0];
+  }
+
   /** The keys of rows and tombstones in their order. The caller does not wait between two, and expects to take `count`. */
   *keys(
     name: string,

@@ -77,7 +77,7 @@ export class FilesExport {
       const { status } = await this.#contents.stateOf(room, file);
       if (status !== 'ready') return status;
       if ((await conditionOf(path, file)) === 'whole') return 'exported';
-      const body = await this.#contents.read(room, file);
+      const body = await this.#contents.read(room, file, undefined, 'lengths');
       if (body === undefined) return 'gone';
       await writeFile(draft, body, { flush: true });
       if ((await conditionOf(draft, file)) !== 'whole') return 'damaged';

@@ -19,7 +19,7 @@ export interface UploadState {
 export interface ReadyFile {
   readonly file: FileRef;
   /** Call it at most once. The loop throws soon after the user has lost the right. */
-  read(range?: ByteRange): Promise<AsyncIterable<Uint8Array>>;
+  read(range?: ByteRange, check?: 'hashes' | 'lengths'): Promise<AsyncIterable<Uint8Array>>;
 }
 
 /** One request of one user. Each method rejects with a `FileError`, or with what `identify` has thrown. */

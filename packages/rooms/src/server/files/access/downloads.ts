@@ -15,10 +15,10 @@ export async function openFile(visitor: Visitor, place: FilePlace): Promise<Read
   if (status === 'pending') throw new FileError('Pending', 'the file has not been uploaded yet');
   return {
     file,
-    async read(range) {
+    async read(range, check) {
       try {
         visitor.onEnd(await visitor.takeTurn('download'));
-        const chunks = await contents.read(place.room, file, range);
+        const chunks = await contents.read(place.room, file, range, check);
         if (chunks === undefined) throw noSuchFile();
         return whileAllowed(visitor, place, chunks);
       } catch (error) {

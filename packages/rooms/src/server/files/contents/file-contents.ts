@@ -1,10 +1,11 @@
 /** Keeps each file as parts that never change, and a manifest that names them once they are verified. */
 import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
 import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
-import { fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
+import { BLOCK_BYTES, fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
+import { readChecked, type HashPieces } from './checked-read.ts';
 import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import {
@@ -39,6 +40,19 @@ export function createFileContents(options: FileContentsOptions): FileContents {
     subtleCrypto
       ? new Uint8Array(await hashing.run(undefined, () => subtleCrypto.digest('SHA-256', bytes)))
       : portableSha256(bytes);
+  // All downloads share this buffer, because `digest` copies its input before it returns.
+  let joined: Uint8Array<ArrayBuffer> | undefined;
+  const hashPieces: HashPieces = (pieces) =>
+    hashing.run(undefined, async () => {
+      joined ??= new Uint8Array(BLOCK_BYTES);
+      let length = 0;
+      for (const piece of pieces) {
+        joined.set(piece, length);
+        length += piece.length;
+      }
+      const block = joined.subarray(0, length);
+      return subtleCrypto ? new Uint8Array(await subtleCrypto.digest('SHA-256', block)) : portableSha256(block);
+    });
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
   const listeners = new Set<(room: string, key: string) => void>();
@@ -68,13 +82,14 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       return () => void listeners.delete(listener);
     },
     write: async (room, file, body) => write(folderOf(room, file.id), file, body, sha256),
-    async read(room, file, range = { start: 0, end: file.size }) {
+    async read(room, file, range = { start: 0, end: file.size }, check = 'hashes') {
       const { start, end } = range;
       if (![start, end].every(Number.isInteger) || start < 0 || start > end || end > file.size)
         throw new RangeError(`a range needs whole numbers with 0 <= start <= end <= ${file.size}`);
       const folder = folderOf(room, file.id);
       const standing = await standingOf(folder, file);
-      return standing.status === 'ready' ? read(folder, standing.parts, range) : undefined;
+      if (standing.status !== 'ready') return undefined;
+return read(folder, standing.parts, range, check === 'hashes' ? hashPieces : undefined);
     },
     list(room) {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
@@ -156,13 +171,15 @@ async function* read(
   folder: FileFolder,
   parts: readonly Part[],
   range: ByteRange,
+  hash: HashPieces | undefined,
 ): AsyncIterable<Uint8Array> {
   let offset = range.start;
   for (const part of parts) {
     const end = Math.min(part.end, range.end);
     if (offset < part.start) break;
     if (offset >= end) continue;
-    const chunks = await folder.get(part, { start: offset - part.start, end: end - part.start });
+    const within = { start: offset - part.start, end: end - part.start };
+const chunks = hash ? readChecked(folder, part, within, hash) : await folder.get(part, within);
     for await (const chunk of chunks ?? []) {
       offset += chunk.length;
       yield chunk;

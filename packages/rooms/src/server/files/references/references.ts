@@ -11,7 +11,7 @@ import {
   type Sighting,
 } from '../../admission/files/visible-files.ts';
 import { rejectIfPostponed } from '../../erasure/file-barrier.ts';
-import { firstReferrer } from '../../log/file-records.ts';
+import { firstReferrer, sharedRow } from '../../log/file-records.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { atRoom } from '../../peers/calls/api.ts';
@@ -110,7 +110,7 @@ class OwnReferences {
     const { topic, rowKey } = this.#shortcuts.get(name) ?? {};
     if (topic === undefined || rowKey === undefined) return undefined;
     const { partition } = this.#services.logs.of(topic, room);
-    const row = await partition.whenSynced(() => partition.row(room, rowKey));
+    const row = await partition.whenSynced(() => sharedRow(partition, room, rowKey));
     return row && search.inRecord(topic, row);
   }
 
