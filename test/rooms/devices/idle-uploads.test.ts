@@ -12,8 +12,10 @@ it.each([
   const errors: unknown[] = [];
   const counted = Promise.resolve([{ pending, refused: 0 }]);
   watchIdleUploads(clock, () => counted, (error) => errors.push(error));
-  if (isLoaded) openClients.onOpen = () => {};
-  onTestFinished(() => void delete openClients.onOpen);
+  // Another test file in this process may have loaded the code.
+  const { onOpen } = openClients;
+  onTestFinished(() => void Object.assign(openClients, { onOpen }));
+  Object.assign(openClients, { onOpen: isLoaded ? () => {} : undefined });
   clock.advance(30_000);
   await counted;
   expect(errors).toMatchObject(expected);
