@@ -167,7 +167,10 @@ describe('a draft', () => {
     const write = { outcome: { state: 'sent' }, body: Buffer.from(JSON.stringify(file.ref)) };
     ann.files.hear({ type: 'writes', set: [write] } as never);
     await server.pass(1);
-    expect(ann.errors).toMatchObject([{ errorName: 'UploadRefused' }, { errorName: 'FileDiscarded' }]);
+    expect(ann.errors).toMatchObject([
+      { errorName: 'UploadRefused' },
+      { errorName: 'FileDiscarded' },
+    ]);
   });
 
   it("is not discarded if the app's backend has just referred to it", async () => {

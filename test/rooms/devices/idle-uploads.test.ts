@@ -11,7 +11,11 @@ it.each([
   const clock = new ManualClock();
   const errors: unknown[] = [];
   const counted = Promise.resolve([{ pending, refused: 0 }]);
-  watchIdleUploads(clock, () => counted, (error) => errors.push(error));
+  watchIdleUploads(
+    clock,
+    () => counted,
+    (error) => errors.push(error),
+  );
   // Another test file in this process may have loaded the code.
   const { onOpen } = openClients;
   onTestFinished(() => void Object.assign(openClients, { onOpen }));

@@ -292,7 +292,8 @@ describe('quotas', () => {
 
   it('count each referenced file after a rebuild, and the collector removes the forgotten ones', async () => {
     const settings = { 'log.cleaner.backoff.ms': '500' };
-    const { world, run, open, verdict, newFile, stored, put, restart, hasBytes } = await startAttachments(appOf(OF_FILES), { settings });
+    const { world, run, open, verdict, newFile, stored, put, restart, hasBytes } =
+      await startAttachments(appOf(OF_FILES), { settings });
     const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
     const lags = { 'min.compaction.lag.ms': '0', 'max.compaction.lag.ms': '500' };
     await run(admin.alterConfig({ topic: 'cards' }, lags));
@@ -306,7 +307,8 @@ describe('quotas', () => {
     world.servers[0]!.store.lose();
     await restart(undefined, 'kill');
     const ann = await open('ann');
-    const write = (size: number) => verdict(ann.publish(cards, { key: 'b', value: { photo: newFile('ann', size) } }));
+    const write = (size: number) =>
+      verdict(ann.publish(cards, { key: 'b', value: { photo: newFile('ann', size) } }));
     expect(await write(23_001)).toMatch(/^QuotaExceeded/);
     expect([await write(23_000), hasBytes(removed)]).toEqual(['sent', true]);
     await world.wait(UNUSED_MS * 1.5);

@@ -48,7 +48,7 @@ async function* download(
     const headers: Record<string, string> = offset > 0 ? { range: `bytes=${offset}-` } : {};
     const response = await requests.send(
       // The device checks the hash of the whole file.
-{ method: 'GET', route: `content/${path}`, query: 'unchecked', headers },
+      { method: 'GET', route: `content/${path}`, query: 'unchecked', headers },
       exchange,
     );
     const reader = response.body!.getReader();

@@ -213,8 +213,11 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const resume = (): void => this.front.resume();
     this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume), announceClient(this.front)];
     const countFiles = async (): Promise<Unsent[]> => {
-      if (files.storage) return (await files.storage.exists()) ? [await countUnsentFiles(files.storage)] : [];
-      return files.storageName && !data.guard.options.register.failure ? countFilesOf(files.storageName) : [];
+      if (files.storage)
+        return (await files.storage.exists()) ? [await countUnsentFiles(files.storage)] : [];
+      return files.storageName && !data.guard.options.register.failure
+        ? countFilesOf(files.storageName)
+        : [];
     };
     this.#cleanUps.push(watchIdleUploads(host.clock, countFiles, (error) => this.#report(error)));
   }

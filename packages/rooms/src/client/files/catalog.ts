@@ -36,7 +36,7 @@ export class Catalog {
 
   constructor(options: CatalogOptions) {
     this.#options = options;
-this.discards = new Discards(options.storage);
+    this.discards = new Discards(options.storage);
   }
 
   get(path: string): Entry | undefined {
@@ -100,13 +100,18 @@ this.discards = new Discards(options.storage);
     return this.change(seen.path, 'strict', decideAndNote, event).catch(async (error: unknown) => {
       // The lack of space for a note must not keep the user from freeing space.
       if (isFull(error) && isDiscard) {
-await this.change(seen.path, 'strict', decide, event);
-return this.get(seen.path) ? undefined : this.discards.noteAfterRemoval(seen);
-}
+        await this.change(seen.path, 'strict', decide, event);
+        return this.get(seen.path) ? undefined : this.discards.noteAfterRemoval(seen);
+      }
       if (isFull(error) && event === 'record.removed') return undefined;
       // A device that is full of unsent files gets space only by uploading them.
       if (isFull(error) && event === 'server.has' && !seen.isKept)
-        return this.change(seen.path, 'strict', () => undefined, isUnsent(seen) ? 'space.needed' : event);
+        return this.change(
+          seen.path,
+          'strict',
+          () => undefined,
+          isUnsent(seen) ? 'space.needed' : event,
+        );
       if (!isFull(error) || event !== 'server.awaits') throw error;
       this.#queuedDrafts.add(seen.path);
       return this.refresh(seen.path, event);

@@ -16,7 +16,14 @@ import { Catalog } from './catalog.ts';
 import type { FilesContext } from './context.ts';
 import { Drafts } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
-import { closedError, discardError, evictionError, fileError, statusOf, throwIfAborted } from './failures.ts';
+import {
+  closedError,
+  discardError,
+  evictionError,
+  fileError,
+  statusOf,
+  throwIfAborted,
+} from './failures.ts';
 import { isUnsent, type Entry, type RoomFile } from './format.ts';
 import { RecentChanges, doubtedIn, referredIn, writtenIn } from './hints.ts';
 import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';

@@ -28,7 +28,9 @@ export class Discards {
       await this.#storage.transact('strict', (it) => this.note(it, file));
     } catch (error) {
       if (!isFull(error)) throw error;
-      this.#unstored = [...this.#unstored, { room: file.room, id: file.ref.id }].slice(-DISCARDS_MAX);
+      this.#unstored = [...this.#unstored, { room: file.room, id: file.ref.id }].slice(
+        -DISCARDS_MAX,
+      );
     }
   }
 

@@ -58,7 +58,8 @@ export class Drafts {
   /** Records refer to these files. All tabs report those that were discarded. */
   findDiscarded(ids: readonly string[]): void {
     const { catalog, tell, report } = this.#context;
-    catalog.discards.take(new Set(ids))
+    catalog.discards
+      .take(new Set(ids))
       .then((discards) => discards.forEach((discard) => tell({ type: 'discarded', ...discard })))
       .catch(report);
   }

@@ -11,7 +11,7 @@ const always = {
   'retry.requested': 'ignored',
   'file.erased': 'removed',
   'file.unwanted': 'removed',
-'file.discarded': 'removed',
+  'file.discarded': 'removed',
   'space.needed': 'ignored',
   'storage.cleared': 'removed',
 } as const;
@@ -32,7 +32,7 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
         'reference.lost': 'draft',
         'upload.refused': 'failed',
         'file.unwanted': 'ignored',
-'file.discarded': 'ignored',
+        'file.discarded': 'ignored',
       },
     },
     /** The server has refused the bytes. They stay until the app retries or discards the file. */

@@ -32,11 +32,18 @@ export function discardError({ room, id }: Discard): RoomError {
 }
 
 /** Undefined unless the event has removed a file's only copy without the app's request. */
-export function evictionError(removed: Entry, event: EntryEvent | undefined): RoomError | undefined {
+export function evictionError(
+  removed: Entry,
+  event: EntryEvent | undefined,
+): RoomError | undefined {
   if (event === 'file.unwanted' && removed.state !== 'cached')
     return fileError(removed, 'FileEvicted', 'it was never uploaded, and was unused for 30 days');
   if (event === 'space.needed' && removed.state === 'orphaned')
-    return fileError(removed, 'FileEvicted', 'it lost its record before its upload, and its space was needed');
+    return fileError(
+      removed,
+      'FileEvicted',
+      'it lost its record before its upload, and its space was needed',
+    );
   return undefined;
 }
 

@@ -22,7 +22,11 @@ function rowAt(partition: FollowedPartition, room: string, offset: number): LogR
 }
 
 /** The present row with this stored key. Searches that follow each other get the same object. */
-export function sharedRow(partition: FollowedPartition, room: string, key: string): Promise<LogRecord | undefined> {
+export function sharedRow(
+  partition: FollowedPartition,
+  room: string,
+  key: string,
+): Promise<LogRecord | undefined> {
   return partition.ask(({ rows }) => {
     const offset = rows.offsetOf(room, key);
     return offset === undefined ? undefined : rowAt(partition, room, offset);

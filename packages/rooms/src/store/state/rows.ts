@@ -142,7 +142,8 @@ export class Rows {
   /** Undefined if the row is missing or deleted. It does not read the row's value. */
   offsetOf(name: string, key: string): number | undefined {
     const room = this.#rooms.get(name);
-    const place = room.id === 0 ? undefined : this.#shared.table.get(placeKeyOf(room.key, key), PLACE);
+    const place =
+      room.id === 0 ? undefined : this.#shared.table.get(placeKeyOf(room.key, key), PLACE);
     return place === undefined || place[3] === 0 ? undefined : place[0];
   }
 

@@ -46,11 +46,15 @@ async function matcherOf(folder: FileFolder, part: Part): Promise<Matcher | unde
   if (digests === undefined) return undefined;
   if (hashOfBlocks([digests]) !== part.hash) throw damagedAt(part.start);
   return (block, digest) =>
-    bytesToHex(digest) === bytesToHex(digests.subarray(block * DIGEST_BYTES, (block + 1) * DIGEST_BYTES));
+    bytesToHex(digest) ===
+    bytesToHex(digests.subarray(block * DIGEST_BYTES, (block + 1) * DIGEST_BYTES));
 }
 
 /** It leaves out a block that is incomplete. */
-async function* blocksIn(chunks: AsyncIterable<Uint8Array>, size: number): AsyncIterable<Uint8Array[]> {
+async function* blocksIn(
+  chunks: AsyncIterable<Uint8Array>,
+  size: number,
+): AsyncIterable<Uint8Array[]> {
   const pieces: Uint8Array[] = [];
   let offset = 0;
   for await (const chunk of chunks)
@@ -64,4 +68,7 @@ async function* blocksIn(chunks: AsyncIterable<Uint8Array>, size: number): Async
 }
 
 const damagedAt = (offset: number): FileError =>
-  new FileError('Damaged', `the stored bytes of a file do not fit its hash from offset ${offset} on`);
+  new FileError(
+    'Damaged',
+    `the stored bytes of a file do not fit its hash from offset ${offset} on`,
+  );

@@ -51,7 +51,9 @@ export function createFileContents(options: FileContentsOptions): FileContents {
         length += piece.length;
       }
       const block = joined.subarray(0, length);
-      return subtleCrypto ? new Uint8Array(await subtleCrypto.digest('SHA-256', block)) : portableSha256(block);
+      return subtleCrypto
+        ? new Uint8Array(await subtleCrypto.digest('SHA-256', block))
+        : portableSha256(block);
     });
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
@@ -89,7 +91,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const folder = folderOf(room, file.id);
       const standing = await standingOf(folder, file);
       if (standing.status !== 'ready') return undefined;
-return read(folder, standing.parts, range, check === 'hashes' ? hashPieces : undefined);
+      return read(folder, standing.parts, range, check === 'hashes' ? hashPieces : undefined);
     },
     list(room) {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
@@ -179,7 +181,7 @@ async function* read(
     if (offset < part.start) break;
     if (offset >= end) continue;
     const within = { start: offset - part.start, end: end - part.start };
-const chunks = hash ? readChecked(folder, part, within, hash) : await folder.get(part, within);
+    const chunks = hash ? readChecked(folder, part, within, hash) : await folder.get(part, within);
     for await (const chunk of chunks ?? []) {
       offset += chunk.length;
       yield chunk;
