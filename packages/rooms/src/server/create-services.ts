@@ -134,14 +134,6 @@ export function createServices(
       app.limits.ruleTimeoutMs,
     ),
   };
-  if (app.hasFiles)
-    Object.assign(services, {
-      files: createFiles(
-        services,
-        options.blobs!,
-        options.blobsPlace,
-        isAlone ? undefined : channel,
-      ),
-    });
+  if (app.hasFiles) Object.assign(services, { files: createFiles(services, options, channel) });
   return { services, channel, shares };
 }

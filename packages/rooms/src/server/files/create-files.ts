@@ -11,15 +11,21 @@ import { RoomErasureNotices } from './erasure-notices.ts';
 import type { BlobsPlace } from './labelled-store.ts';
 import { createFileReferences } from './references/references.ts';
 
+interface FileOptions {
+  readonly blobs?: BlobStore | undefined;
+  readonly blobsPlace?: BlobsPlace | undefined;
+  readonly isAlone?: boolean | undefined;
+}
+
 export function createFiles(
   services: Services,
-  blobs: BlobStore,
-  place?: BlobsPlace,
-  channel?: ControlChannel,
+  options: FileOptions,
+  channel: ControlChannel,
 ): Files {
+  const blobs = options.blobs!;
   const { subtleCrypto } = services.cluster.host;
   const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
-  const claims = new StoreClaims(services, blobs, place?.restoredMs);
+  const claims = new StoreClaims(services, blobs, options.blobsPlace?.restoredMs);
   const renewals = new Renewals(services, claims);
   contents.onArrival(() => renewals.noteNewFile());
   return {
@@ -32,7 +38,7 @@ export function createFiles(
       },
     },
     claim: () => claims.check(),
-    notices: new RoomErasureNotices(services, channel),
+    notices: new RoomErasureNotices(services, options.isAlone ? undefined : channel),
     references: createFileReferences(services),
     collector: new Collector(services, { contents, claims, renewals }),
   };
