@@ -22,7 +22,14 @@ import { cpuMs, start, untilResting } from './processes.ts';
 const KINDS: readonly ServerKind[] = ['bare stream', 'bare with SHA-256', 'Odradek'];
 const BLOCKS = Math.ceil(1e9 / BLOCK_BYTES);
 const USER = 'ann';
-const UNITS = { upload: 'MB/s', download: 'MB/s', both: 'MB/s', memory: 'MB', cpu: 'ms' } as const;
+const UNITS = {
+  upload: 'MB/s',
+  download: 'MB/s',
+  checked: 'MB/s',
+  both: 'MB/s',
+  memory: 'MB',
+  cpu: 'ms',
+} as const;
 
 type Figure = keyof typeof UNITS;
 type Sample = Readonly<Record<Figure, number>>;
@@ -60,15 +67,18 @@ async function measure({ tools, folder }: Context, kind: ServerKind): Promise<Sa
   };
   try {
     await send(base, small, block);
-    await receive(base, small);
+    await receive(base, small, '');
     await untilResting(pid);
     const before = { bytes: residentBytesOf(pid), cpuMs: cpuMs(pid) };
     const watch = watchMemory(pid);
     const upload = await speedOf(() => send(base, large, block));
-    const download = await speedOf(() => receive(base, large));
+    // A device checks the hash itself. For any other reader, such as a video element, the server does.
+    const download = await speedOf(() => receive(base, large, '?unchecked'));
+    const cpu = cpuMs(pid) - before.cpuMs;
+    const checked = await speedOf(() => receive(base, large, ''));
     const memory = Math.round((watch.stop() - before.bytes) / 1e6);
     const both = Math.round(2 / (1 / upload + 1 / download));
-    return { upload, download, both, memory, cpu: cpuMs(pid) - before.cpuMs };
+    return { upload, download, checked, both, memory, cpu };
   } finally {
     await server.stop();
   }
@@ -108,9 +118,9 @@ async function send(base: string, file: FileRef, block: Buffer): Promise<void> {
   if (response.resume().statusCode !== 204) throw new Error(`upload: ${response.statusCode}`);
 }
 
-async function receive(base: string, file: FileRef): Promise<void> {
+async function receive(base: string, file: FileRef, query: string): Promise<void> {
   const headers = { authorization: `Bearer ${USER}` };
-  const sent = request(`${base}/content/bench/${fileKeyOf(file)}?unchecked`, { headers }).end();
+  const sent = request(`${base}/content/bench/${fileKeyOf(file)}${query}`, { headers }).end();
   const [response] = (await once(sent, 'response')) as [IncomingMessage];
   let bytes = 0;
   response.on('data', (chunk: Buffer) => (bytes += chunk.length));
