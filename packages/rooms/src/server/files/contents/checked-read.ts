@@ -24,8 +24,8 @@ export async function* readChecked(
   const chunks = await folder.get(part, { start, end });
   if (chunks === undefined) return;
   let offset = start;
-  for await (const pieces of blocksIn(chunks, end - start)) {
-    if (!matches(offset / BLOCK_BYTES, await hash(pieces))) throw damagedAt(part.start + offset);
+  for await (const { pieces, digest } of hashedAhead(blocksIn(chunks, end - start), hash)) {
+    if (!matches(offset / BLOCK_BYTES, await digest)) throw damagedAt(part.start + offset);
     for (const piece of pieces) {
       const from = Math.max(0, range.start - offset);
       const to = Math.min(piece.length, range.end - offset);
@@ -33,6 +33,27 @@ export async function* readChecked(
       if (from < to) yield piece.subarray(from, to);
     }
   }
+}
+
+interface HashedBlock {
+  readonly pieces: readonly Uint8Array[];
+  readonly digest: Promise<Uint8Array>;
+}
+
+/** Each block is hashed on another thread while the one before it is checked and sent. */
+async function* hashedAhead(
+  blocks: AsyncIterable<Uint8Array[]>,
+  hash: HashPieces,
+): AsyncIterable<HashedBlock> {
+  let previous: HashedBlock | undefined;
+  for await (const pieces of blocks) {
+    const digest = hash(pieces);
+    // A download that has ended never awaits this promise.
+    digest.catch(() => {});
+    if (previous) yield previous;
+    previous = { pieces, digest };
+  }
+  if (previous) yield previous;
 }
 
 type Matcher = (block: number, digest: Uint8Array) => boolean;
