@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -18,6 +18,7 @@ import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earli
 import { makeHighTime } from './high-time/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { issueMakers } from './issues/make.mjs';
+import { makeOperatorEdits } from './operator-edits/make.mjs';
 import { makeLongLists, makePaths } from './paths/make.mjs';
 import { makeFileClaims } from './postponed-files/make-claims.mjs';
 import { makePostponedFiles } from './postponed-files/make.mjs';
@@ -199,6 +200,7 @@ async function writeEachKind(chat) {
 const MAKERS = {
   'postponed-files': () => makePostponedFiles(runProgram),
   'listed-files': () => makePostponedFiles(runProgram, ['ann', 'cy', 'dan']),
+  'operator-edits': () => makeOperatorEdits(runProgram),
   'file-claims': () => makeFileClaims(runProgram),
 
   /** The order 1 has a timer, a running promise, a child and tagged values, and is in a checkpoint. The order 2 is newer. */
