@@ -6,6 +6,7 @@ import { connect as connectHttp2, createSecureServer } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { CONTENT_TYPE, POSITION_HEADER, SECRET_HEADER } from '@odradek/transport/http';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { WebSocketServer } from 'ws';
 import {
   startBroker,
   startGateway,
@@ -47,6 +48,24 @@ it("serves rooms on the broker's listener, with the app's logins", async () => {
   await expect(connectAs('', host)).rejects.toThrow('you are not signed in');
   await using direct = await connectAs('ann', host, 'auto');
   expect(direct.getSnapshot().transport).toBe('websocket');
+});
+
+it('is chosen in Node if a proxy opens the WebSocket and passes nothing', async () => {
+  await using site = await siteOf(broker);
+  const proxy = new WebSocketServer({ noServer: true });
+  const emit = site.server.emit.bind(site.server) as (...event: unknown[]) => boolean;
+  type Upgrade = Parameters<WebSocketServer['handleUpgrade']>;
+  site.server.emit = (name: string, ...given: unknown[]): boolean => {
+    if (name !== 'upgrade') return emit(name, ...given);
+    const [request, socket, head] = given as Upgrade;
+    // The client takes a WebSocket for mute if it ends after five seconds of silence.
+    proxy.handleUpgrade(request, socket, head, (mute) =>
+      mute.once('message', () => setTimeout(() => mute.terminate(), 5500)),
+    );
+    return true;
+  };
+  await using ann = await connectAs('ann', site.host, 'auto');
+  expect(ann.getSnapshot()).toMatchObject({ connection: 'online', transport: 'http' });
 });
 
 it('serves rooms of a gateway, and answers its `fetch`', async () => {

@@ -1,10 +1,9 @@
 /** Connects a Node program to a room server, as a page does. `connect` loads this module when it is needed. */
-import type { Connection } from '@odradek/ports';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { SUBPROTOCOL, connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
 import { roomClientOptions } from '@odradek/rooms/client/option-tables';
-import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
+import { dialerWithFallback, transportOf, type Dialer } from '@odradek/transport/fallback';
 import { toConnectionOptions, type ClientTls } from '@odradek/transport/tcp';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import { loadNodeWebSocket } from '@odradek/transport/websocket';
@@ -35,12 +34,14 @@ export async function connectInNode(
   if (brokers !== undefined && rooms !== undefined)
     throw new TypeError('`brokers` and `rooms` are both set: choose one');
   const address = rooms ?? brokers;
+  const dial = await dialerInNode(address, options);
   return connectToRooms({
     ...options,
     address,
     clock: createNodeClock(),
     random: createNodeRandom(),
-    dial: await dialerInNode(address, options),
+    dial,
+    fallBack: dial.fallBack,
     files: { address, credentials: options.credentials, fetch: fileFetchOf(options) },
     // oxlint-disable-next-line no-console -- the application has named no other place
     onError: options.onError ?? ((error) => console.error(error)),
@@ -55,7 +56,7 @@ export async function dialerInNode(
     tls,
     transport: given = 'websocket',
   }: NodeRoomOptions & { readonly transport?: unknown },
-): Promise<() => Promise<Connection>> {
+): Promise<Dialer> {
   if (!/^wss?:\/\//.test(url) || !URL.canParse(url))
     throw new RangeError(
       `${JSON.stringify(url)} is not an address of a room server: outside a page, use wss://host/path`,
@@ -69,13 +70,12 @@ export async function dialerInNode(
     headers,
     tls: tls && (() => toConnectionOptions(tls)),
   });
-  return () =>
-    dialWithFallback(url, {
-      clock,
-      random,
-      transport,
-      headers,
-      dialWebSocket: (signal) =>
-        dialRoomServer(url, { WebSocket, clock, protocols: [SUBPROTOCOL] }, signal),
-    });
+  return dialerWithFallback(url, {
+    clock,
+    random,
+    transport,
+    headers,
+    dialWebSocket: (signal) =>
+      dialRoomServer(url, { WebSocket, clock, protocols: [SUBPROTOCOL] }, signal),
+  });
 }

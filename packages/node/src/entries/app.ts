@@ -15,7 +15,7 @@ interface Options extends NodeRoomOptions {
     openRooms?(
       options: Options,
       dial: Dial,
-      dialAt: (url: string) => Promise<unknown>,
+      dialAt: (url: string, overHttp?: boolean) => Promise<unknown>,
       fetch: unknown,
     ): Promise<unknown>;
   };
@@ -30,6 +30,7 @@ export async function openRooms(options?: Options): Promise<unknown> {
   const { dialerInNode, fileFetchOf } = await import('../room-client.ts');
   const { headers: _headers, tls: _tls, ...others } = options;
   const dial = await dialerInNode(options.url ?? '/bus', options);
-  const dialAt = async (url: string): Promise<unknown> => (await dialerInNode(url, options))();
+  const dialAt = async (url: string, overHttp?: boolean): Promise<unknown> =>
+    (await dialerInNode(url, overHttp ? { ...options, transport: 'http' } : options))();
   return options.storage.openRooms(others, dial, dialAt, fileFetchOf(options));
 }

@@ -23,6 +23,23 @@ export function transportOf(given: unknown): TransportChoice {
   throw new RangeError(`\`transport\` is ${JSON.stringify(given)}: use auto, websocket or http`);
 }
 
+export interface Dialer {
+  (): Promise<Connection>;
+  /** Makes the next connection use HTTP. Undefined if the app has chosen a transport. */
+  readonly fallBack: (() => void) | undefined;
+}
+
+export function dialerWithFallback(url: string, options: FallbackOptions): Dialer {
+  let next = options.transport;
+  const dial = (): Promise<Connection> => {
+    const transport = next;
+    next = options.transport;
+    return dialWithFallback(url, { ...options, transport });
+  };
+  const fallBack = (): void => void (next = 'http');
+  return Object.assign(dial, { fallBack: next === 'auto' ? fallBack : undefined });
+}
+
 /** `url` is that of the WebSocket. */
 export async function dialWithFallback(url: string, options: FallbackOptions): Promise<Connection> {
   if (options.transport === 'websocket') return options.dialWebSocket();

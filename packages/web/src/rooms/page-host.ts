@@ -1,7 +1,7 @@
 /** What a client of rooms needs from a page. */
 import type { AbortSignalLike, Clock, Connection, Random } from '@odradek/ports';
 import { SUBPROTOCOL } from '@odradek/rooms/client';
-import { dialWithFallback, transportOf } from '@odradek/transport/fallback';
+import { dialerWithFallback, transportOf, type Dialer } from '@odradek/transport/fallback';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
 import type { WebSocketClass } from '@odradek/transport/websocket-client';
 import { onPageEvents } from '../tabs/page-cache.ts';
@@ -19,12 +19,6 @@ export function roomsUrlOf(address: unknown): string {
   );
 }
 
-export interface Dialer {
-  (): Promise<Connection>;
-  /** Makes the next connection use HTTP. Undefined if the app has chosen a transport. */
-  readonly fallBack: (() => void) | undefined;
-}
-
 /** Throws RangeError for an invalid `transport`. */
 export function dialerOfRooms(
   url: string,
@@ -38,14 +32,7 @@ export function dialerOfRooms(
       { WebSocket: WebSocket as WebSocketClass, clock, protocols: [SUBPROTOCOL] },
       signal,
     );
-  let next = transport;
-  const dial = (): Promise<Connection> => {
-    const options = { clock, random, transport: next, dialWebSocket };
-    next = transport;
-    return dialWithFallback(url, options);
-  };
-  const fallBack = (): void => void (next = 'http');
-  return Object.assign(dial, { fallBack: transport === 'auto' ? fallBack : undefined });
+  return dialerWithFallback(url, { clock, random, transport, dialWebSocket });
 }
 
 /** Calls `wake` when the network is back, and when the user returns to the page. Returns a function that stops it. */
