@@ -2,7 +2,7 @@
 import { parseBrokerConfig, type ConfigEntry, type ParsedBrokerConfig } from '@odradek/broker';
 import { unhonouredInDurableObject } from '@odradek/broker/entrances';
 import type { ClientHost } from '@odradek/client';
-import type { Endpoint, Logger } from '@odradek/ports';
+import { problemOfLogger, type Endpoint, type Logger } from '@odradek/ports';
 import { HOSTED_ENDPOINT, createBrowserClientHost, createBrowserCrc32c } from '@odradek/web/host';
 import { EDGE_CONFIG, withinBudget } from './budgets.ts';
 
@@ -27,6 +27,8 @@ export interface SettingsOptions {
 /** Throws RangeError. */
 export function settingsOf({ address, config, logger, hasApp }: SettingsOptions): Settings {
   const origin = hasApp ? 'defineObject' : 'startBroker';
+  const problem = problemOfLogger(logger);
+  if (problem !== undefined) throw new RangeError(`${origin}: ${problem}`);
   const entries = Object.entries({ ...EDGE_CONFIG, ...config }).map(([key, value]) => ({
     key,
     value: String(value),

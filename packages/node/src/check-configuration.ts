@@ -1,4 +1,4 @@
-import type { Logger } from '@odradek/ports';
+import { problemOfLogger, type Logger } from '@odradek/ports';
 import { checkOptions, type AnyTable } from '@odradek/ports/options';
 import { refuseBareApp } from './broker-options.ts';
 import { BrokerConfigError } from './running-broker.ts';
@@ -19,8 +19,9 @@ export function checkConfiguration(
 
 /** Only a broker needs `child`. A gateway works with `console`. */
 export function checkBrokerLogger(logger: Logger | undefined): void {
-  if (logger !== undefined && logger !== null && typeof logger.child !== 'function')
+  const problem = problemOfLogger(logger);
+  if (problem !== undefined)
     throw new BrokerConfigError(
-      'startBroker: `logger` needs the method `child`, which `console` lacks: pass a result of createNodeLogger from odradek/broker',
+      `startBroker: ${problem}, or a result of createNodeLogger from odradek/broker`,
     );
 }

@@ -13,6 +13,13 @@ export interface Logger {
   child(fields: LogFields): Logger;
 }
 
+/** Says why a broker cannot use the logger that an app has passed, if it cannot. */
+export function problemOfLogger(logger: Logger | null | undefined): string | undefined {
+  if (logger === undefined || logger === null || typeof logger.child === 'function')
+    return undefined;
+  return '`logger` needs the method `child`, which `console` lacks: pass { ...console, child() { return this; } }';
+}
+
 /** Discards all events. For tests and for hosts without a console. */
 export const silentLogger: Logger = {
   debug() {},

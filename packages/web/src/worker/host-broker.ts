@@ -6,6 +6,7 @@
 import { Broker, type LogTail } from '@odradek/broker';
 import type { MirrorSnapshot } from '@odradek/broker/mirror';
 import {
+  problemOfLogger,
   silentLogger,
   type Connection,
   type Dial,
@@ -171,6 +172,8 @@ const SERVERS_TIMEOUT_MS = 10_000;
  */
 export async function hostBroker(options: HostBrokerOptions): Promise<HostedBroker> {
   checkOptions('hostBroker', options, OPTIONS, options?.logger);
+  const problem = problemOfLogger(options.logger);
+  if (problem !== undefined) throw new HostConfigError(`hostBroker: ${problem}`);
   const voters = options.dialPeer === undefined ? options.config?.[VOTERS_KEY] : undefined;
   const member =
     voters === undefined ? undefined : await loaded('a cluster', import('./dial-servers.ts'));
