@@ -323,6 +323,27 @@ describe("the app's own writes", () => {
     expect(await stored('rows')).toBe('{"a":{"b":"y"},"flag":true}');
   });
 
+  it('keep the digits of long numbers that a mutation reads and writes back', async () => {
+    const { server, room, run, send, stored } = await start();
+    const rows = server.app.topics.get('rows') as Site['change']['topic'];
+    const moveTo = mutation('moveTo', {
+      topic: rows,
+      args: z.string(),
+      async run(tx, key) {
+        const row = (await tx.get('k')) as object;
+        await tx.delete('k');
+        await tx.set(key, { ...row, text: key });
+      },
+    });
+    const fields = `"id":${LONG},"list":[{"n":-${LONG}1}]`;
+    const fraction = '"any":0.12345678901234567890123';
+    await send('rows', `{"text":"a",${fields},${fraction}}`);
+    await run(room.mutate(moveTo, 'k'));
+    expect(await stored('rows')).toBe(`{"text":"k",${fields},${fraction}}`);
+    await run(room.mutate(moveTo, 'other'));
+    expect(await stored('rows')).toContain(`{"text":"other",${fields},`);
+  });
+
   it('leave an unknown field that the row already has', async () => {
     const { server, room, run, change, stored } = await start();
     const old = {

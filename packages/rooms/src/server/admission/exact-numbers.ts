@@ -12,6 +12,9 @@ interface Found {
   readonly digits: string;
 }
 
+/** The digits by the rounded value. Null if several numbers share it. */
+export type LargeNumbers = Map<number, string | null>;
+
 /** A value for a server's `publish` or `update`, with the JSON from which it was parsed. */
 export class ParsedJson {
   readonly value: unknown;
@@ -26,29 +29,59 @@ export class ParsedJson {
 
 /**
  * Takes valid JSON, and what JavaScript has made of it. A number is recognised by its rounded value and its path. If it
- * has moved, the rounded value is enough, unless several numbers share it.
+ * has moved, the rounded value is enough, unless several numbers share it. `elsewhere` gives the digits of a large
+ * number that `source` does not have.
  */
-export function withNumbersOf(source: Uint8Array, result: Uint8Array): Uint8Array {
+export function withNumbersOf(
+  source: Uint8Array,
+  result: Uint8Array,
+  elsewhere?: (value: number) => string | null | undefined,
+): Uint8Array {
   const before = source === result ? '' : utf8Decode(source);
-  if (!LONG_NUMBER.test(before)) return result;
+  if (elsewhere === undefined && !LONG_NUMBER.test(before)) return result;
   const places = new Map<string, number>();
   const byPlace = new Map<string, string>();
-  const byValue = new Map<number, string | null>();
+  const byValue: LargeNumbers = new Map();
   for (const { place, digits } of numbersIn(before, places)) {
     const value = Number(digits);
     if (LONG_NUMBER.test(digits)) byPlace.set(`${place} ${value}`, digits);
-    if (Math.abs(value) > Number.MAX_SAFE_INTEGER)
-      byValue.set(value, byValue.has(value) && byValue.get(value) !== digits ? null : digits);
+    noteIfLarge(byValue, digits);
   }
   const after = utf8Decode(result);
   let [text, end] = ['', 0];
   for (const { place, start, digits } of numbersIn(after, places)) {
     const value = Number(digits);
-    text +=
-      after.slice(end, start) + (byPlace.get(`${place} ${value}`) ?? byValue.get(value) ?? digits);
+    const moved = byValue.has(value) || !isLarge(value) ? byValue.get(value) : elsewhere?.(value);
+    text += after.slice(end, start) + (byPlace.get(`${place} ${value}`) ?? moved ?? digits);
     end = start + digits.length;
   }
   return utf8Encode(text + after.slice(end));
+}
+
+const isLarge = (value: number): boolean => Math.abs(value) > Number.MAX_SAFE_INTEGER;
+
+function noteIfLarge(numbers: LargeNumbers, digits: string): void {
+  const value = Number(digits);
+  if (isLarge(value))
+    numbers.set(value, numbers.has(value) && numbers.get(value) !== digits ? null : digits);
+}
+
+/** Takes valid JSON. */
+export function largeNumbersIn(sources: Iterable<Uint8Array>): LargeNumbers {
+  const numbers: LargeNumbers = new Map();
+  for (const source of sources)
+    for (const { digits } of numbersIn(utf8Decode(source), new Map())) noteIfLarge(numbers, digits);
+  return numbers;
+}
+
+/** False for bytes that are not JSON. */
+export function mayHaveLongNumber(bytes: Uint8Array): boolean {
+  try {
+    const text = utf8Decode(bytes);
+    return LONG_NUMBER.test(text) && JSON.parse(text) !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** `places` numbers the paths, whose texts could be far longer than the JSON. */

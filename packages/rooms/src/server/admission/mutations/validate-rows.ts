@@ -9,9 +9,10 @@ import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { FOLLOWS_TABLE } from '../../log/followed-rows.ts';
 import { isNewer, validate, type Origin } from '../gate.ts';
-import { refused } from '../validate-form.ts';
+import { isJson, refused } from '../validate-form.ts';
 import { WRITERS } from '../writers.ts';
 import { withUnknownFieldsOf } from './keep-unknown-rows.ts';
+import { ReadNumbers } from './read-numbers.ts';
 import type { ReadRows } from './read-rows.ts';
 
 export interface ChangedRow extends Pick<GroupMember, 'value' | 'version'> {
@@ -30,14 +31,16 @@ export async function validateRows(
   const { limits } = app;
   const rows: ChangedRow[] = [];
   const views = app.rulesOf(room)?.view;
+  const numbers = new ReadNumbers(read.rows());
   let bytes = 0;
-  for (const [key, value] of changes) {
+  for (const [key, written] of changes) {
     if (followedRows.mayExist && followedRows.has(topic, await read.get(key))) return FOLLOWS_TABLE;
     const table = tableOfKey(key);
     const { version = 1, value: codec } = tables.get(table)!;
     const headers = withVersion([], version);
     const described = tableOf(app, topic, table)!;
     const isEncoded = codec === described.value;
+    const value = written && isJson(tables.get(table)!) ? numbers.restore(key, written) : written;
     const write = { topic, room, key, value, headers, isEncoded };
     let verdict =
       value === null ? { content: write } : await validate(WRITERS.mutation, origin, write);
