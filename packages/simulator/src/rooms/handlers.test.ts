@@ -81,6 +81,32 @@ describe('a handler', () => {
     expect(await world.result(server().suspension.isIdle())).toBe(true);
   });
 
+  it.each(['unread', 'unfinished'])(
+    'reports %s writes that retention has removed',
+    async (kind) => {
+      const { world, calls, write, deploy, recording, values } = await start(
+        {
+          handle: ({ value }) =>
+            value === 'lost' ? Promise.reject(new Error('no mail')) : undefined,
+        },
+        { servers: 1 },
+      );
+      if (kind === 'unread') await deploy(0, appOf(undefined));
+      await write('a', 'lost');
+      if (kind !== 'unread') await world.until(() => calls.length > 0);
+      if (kind === 'unfinished') await deploy(0, appOf(undefined));
+      const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+      await world.result(
+        admin.deleteRecords(await world.result(admin.listOffsets('notes', 'latest'))),
+      );
+      await deploy(0, appOf(recording));
+      await write('a', 'next');
+      await world.until(() => values().includes('next'));
+      const logged = JSON.stringify(world.trace.lastLines(world.servers[0]!.machine, 200));
+      expect(logged).toContain('a handler has missed records');
+    },
+  );
+
   it('repeats a failing write while other rooms go on, and then sets it aside', async () => {
     let isBroken = true;
     const { world, server, calls, values, write } = await start({

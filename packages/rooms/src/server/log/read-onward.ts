@@ -11,11 +11,15 @@ export interface ReadablePartition extends TopicFormat {
   readonly nextOffset: number;
 }
 
+interface Onward {
+  readonly records: readonly LogRecord[];
+  readonly next: number;
+  /** Whether retention has removed the offsets up to `next`. */
+  readonly isExpired: boolean;
+}
+
 /** Returns some records from `from` on, which is below `partition.nextOffset`. The store has them all. */
-export async function readOnward(
-  partition: ReadablePartition,
-  from: number,
-): Promise<{ readonly records: readonly LogRecord[]; readonly next: number }> {
+export async function readOnward(partition: ReadablePartition, from: number): Promise<Onward> {
   const { client, nextOffset: end } = partition;
   const data = await client.read(from, READ_BYTES);
   const records: LogRecord[] = [];
@@ -32,5 +36,5 @@ export async function readOnward(
   }
   // A new leader may not serve these records yet.
   if (next <= from) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
-  return { records, next: Math.min(next, end) };
+  return { records, next: Math.min(next, end), isExpired: data === undefined };
 }
