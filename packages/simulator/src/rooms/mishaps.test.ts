@@ -1,6 +1,6 @@
 /** Tests the room server when topics are deleted under it, and when things meet that rarely do. */
 import { topic } from '@odradek/client';
-import { utf8Decode } from '@odradek/protocol';
+import { utf8Decode, utf8Encode } from '@odradek/protocol';
 
 import { defineApp } from '@odradek/rooms/app';
 import { partitionOfRoom } from '@odradek/rooms/records';
@@ -9,6 +9,7 @@ import { messages, numbers, startTestWorld, tasks } from '../testing/test-app.ts
 import { WirePage } from '../testing/wire-page.ts';
 
 const ROOM = 'team/1';
+const STATE = 'odradek.rooms.app.state';
 const CONTROL = 'odradek.rooms.app.control';
 
 describe('the control topic', () => {
@@ -88,6 +89,38 @@ describe('a server that is cut off together with a former leader', () => {
 });
 
 describe('a topic that is created again', () => {
+  it('has unread events in front of the old read markers, and takes new markers', async () => {
+    const { world, bus } = await startTestWorld();
+    const room = world.servers[0]!.server!.room(ROOM);
+    const countsAround = async (events: number, offset: number): Promise<unknown[]> => {
+      for (const value of numbers(events)) await world.result(room.publish(messages, { value }));
+      const page = await WirePage.open(world, 'ann');
+      page.send({ type: 'join', room: ROOM });
+      page.send({ type: 'count', id: 1, room: ROOM, topic: 'messages' });
+      await world.wait(2000);
+      page.send({ type: 'read', id: 1, offset });
+      await world.wait(2000);
+      return page.all('unread').map(({ count }) => count);
+    };
+    expect(await countsAround(5, 4)).toEqual([5, 0]);
+    const { length: partitions } = await world.result(bus.admin.listOffsets('messages', 'latest'));
+    await world.result(bus.admin.deleteTopic('messages'));
+    await world.result(bus.admin.createTopic({ name: 'messages', partitions }));
+    await world.wait(15_000);
+    expect(await countsAround(3, 0)).toEqual([3, 2]);
+
+    // The stored forms: that of 0.3.0, and one that names another topic.
+    const key = utf8Encode(`${ROOM}|messages|ann`);
+    const store = (headers: { key: string; value: Uint8Array }[]): Promise<unknown> =>
+      world.result(bus.producer.send(STATE, { key, value: utf8Encode('1'), headers }));
+    await store([]);
+    await world.wait(2000);
+    expect(await countsAround(0, 2)).toEqual([1, 0]);
+    await store([{ key: 'topic', value: utf8Encode('another id') }]);
+    await world.wait(2000);
+    expect(await countsAround(0, 2)).toEqual([3, 0]);
+  });
+
   it('with more partitions gets no write in a partition that other servers do not use for the room', async () => {
     // With peers the old server would pass some of the writes to the fresh one, which may store them.
     const { world, bus } = await startTestWorld({ servers: 2, sharesPartitions: false });

@@ -6,14 +6,15 @@ import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { Position } from '../../records/room-record.ts';
 import { UNREAD_MAX } from '../../wire/messages.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { Write } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 
+/** Has the topic's id, because the offsets begin anew if the topic is created again. */
+const TOPIC_HEADER = 'topic';
 const OFFSETS_PER_READ = 500;
 /** Lost events return with their authors' browsers. To count by time takes reads of the log, so it has to end. */
 const RETURN_MS = 7 * 24 * 3600 * 1000;
-
-const numberIn = (value: Uint8Array | null | undefined): number =>
-  value == null ? -1 : Number(utf8Decode(value));
 
 export class ReadMarker {
   readonly #services: Services;
@@ -38,14 +39,21 @@ export class ReadMarker {
     const byOffset = await partition.row(this.#room, this.#keyOf('offset'));
     const byTime = await partition.row(this.#room, this.#keyOf('timestampMs'));
     const counts = byTime && (byOffset?.timestampMs ?? 0) < byTime.timestampMs + RETURN_MS;
-    return { offset: numberIn(byOffset?.value), timestampMs: counts ? numberIn(byTime.value) : -1 };
+    return { offset: this.#numberIn(byOffset), timestampMs: counts ? this.#numberIn(byTime) : -1 };
   }
 
-  advance(field: keyof Position, to: number): Promise<void> {
+  async advance(field: keyof Position, to: number): Promise<void> {
     const { serverWriter, logs } = this.#services;
-    return serverWriter.change(logs.state, this.#room, this.#keyOf(field), (value) =>
-      numberIn(value) >= to ? undefined : utf8Encode(String(to)),
-    );
+    const headers = [{ key: TOPIC_HEADER, value: utf8Encode(this.#partition.topicId) }];
+    const decide: Write['decide'] = (row) =>
+      this.#numberIn(row) >= to ? { offset: -1 } : { value: utf8Encode(String(to)), headers };
+    const place = { room: this.#room, key: this.#keyOf(field) };
+    await serverWriter.submit(logs.state, 0, {
+      ...place,
+      author: null,
+      needsPrevious: true,
+      decide,
+    });
   }
 
   /** Whether the offset of a device's marker still means what it did. */
@@ -77,6 +85,13 @@ export class ReadMarker {
       at += count;
     }
     return readCount;
+  }
+
+  /** A row of an earlier release names no topic, and counts for the present one. */
+  #numberIn(row: LogRecord | undefined): number {
+    if (row?.value == null) return -1;
+    const id = row.headers.find(({ key }) => key === TOPIC_HEADER)?.value;
+    return id && utf8Decode(id) !== this.#partition.topicId ? -1 : Number(utf8Decode(row.value));
   }
 
   #keyOf(field: keyof Position): string {
