@@ -250,3 +250,22 @@ it('a preload wakes the object', async () => {
   const { messages: shown } = preloadedTimeline(undefined, messages, preloaded).getSnapshot();
   expect(shown).toMatchObject([{ value: 'first' }]);
 });
+
+it('continues a handler after a crash without any visitor', async () => {
+  const handle = vi.fn<() => Promise<void>>(() => new Promise(() => {}));
+  const object = await VirtualObject.start({
+    app: defineApp({
+      topics: [messages],
+      authenticate: () => undefined,
+      rooms: { ':name': { read: yes } },
+      handlers: { mail: { topic: 'messages', handle } },
+    }),
+  });
+  await say(object, 'first');
+  // The alarm that the write has set is over by then.
+  await object.wait(1.5 * WATCHDOG_MS);
+  object.crash();
+  handle.mockClear().mockResolvedValue();
+  await object.wait(WATCHDOG_MS);
+  expect(handle).toHaveBeenCalledOnce();
+});

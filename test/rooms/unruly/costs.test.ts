@@ -61,3 +61,19 @@ it.for(Object.keys(STEPS))('charges at least what the heap grows by in %s rooms'
     expect.soft(bytes, name).toBeLessThanOrEqual(cost);
   }
 });
+
+it('charges at least what the heap grows by for a join whose rule has timed out', async () => {
+  const server = await startSmallServer({ ruleTimeoutMs: 2000 });
+  const pages: HandMadePage[] = [];
+  using _ = { [Symbol.dispose]: () => pages.forEach((page) => page[Symbol.dispose]()) };
+  while (pages.length < USERS)
+    pages.push(await HandMadePage.signIn(server.url, `user${pages.length}`));
+  const before = await server.memory();
+  for (const page of pages)
+    for (let at = 0; at < COUNT; at++)
+      join(page, `unanswered/${page.writer}${at}`.padEnd(255, 'x'), at);
+  for (const page of pages)
+    await page.until(() => page.received.filter(({ type }) => type === 'delayed').length >= COUNT);
+  const bytes = ((await server.memory()).heapUsed - before.heapUsed) / USERS / COUNT;
+  expect(bytes).toBeLessThanOrEqual(COSTS.room + COSTS.question);
+});
