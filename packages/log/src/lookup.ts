@@ -5,6 +5,7 @@
 import { NO_LEADER_EPOCH, offset, recordsIn } from '@odradek/protocol';
 import type { BatchView, LeaderEpoch, Offset } from '@odradek/protocol';
 import { asError } from './errors.ts';
+import { emptiedIn } from './filler-batch.ts';
 import { indexesOf, rebuildIndexes, scanFrom } from './indexes.ts';
 import { DECOMPRESSED_BYTES_MAX } from './limits.ts';
 import { repeatOnChange } from './log-state.ts';
@@ -104,7 +105,21 @@ async function findMaximum(log: LogState): Promise<FoundOffset | undefined> {
   const isMax = (timestampMs: number): boolean => timestampMs === max.timestampMs;
   const search = new RecordSearch(log, (batch) => isMax(batch.maxTimestampMs), isMax);
   await scanFrom(log, segment, max.offset, search.visit);
-  return search.found;
+  return search.found ?? findMaximumUpTo(log, max.timestampMs);
+}
+
+/** Batches and indexes keep the timestamp of a record that was erased or deleted. This bisects the times up to it. */
+async function findMaximumUpTo(log: LogState, boundMs: number): Promise<FoundOffset | undefined> {
+  let found = await findTimestamp(log, 0, log.logEndOffset);
+  // Beyond the safe integers, a step might not narrow the range.
+  let highMs = Math.min(boundMs, Number.MAX_SAFE_INTEGER);
+  while (found !== undefined && found.timestampMs < highMs) {
+    const middleMs = found.timestampMs + Math.ceil((highMs - found.timestampMs) / 2);
+    const later = await findTimestamp(log, middleMs, log.logEndOffset);
+    if (later === undefined) highMs = middleMs - 1;
+    else found = later;
+  }
+  return found;
 }
 
 /** Finds the first record with a matching timestamp in the batches that are passed to `visit`. */
@@ -128,6 +143,7 @@ class RecordSearch {
     const { logStartOffset, ports } = this.#log;
     if (batch.lastOffset < logStartOffset || !this.#mayContain(batch)) return undefined;
     try {
+      if (emptiedIn(batch) !== undefined) return undefined;
       for (const record of recordsIn(batch, ports.decompress, DECOMPRESSED_BYTES_MAX)) {
         const { offset: at, timestampMs } = record;
         if (at < logStartOffset || !this.#matches(timestampMs)) continue;

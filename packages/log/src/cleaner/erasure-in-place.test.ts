@@ -363,3 +363,14 @@ it('reports a damaged segment once and indexes the others, but fails an erasure'
   expect(files.filter((it) => it.name.endsWith('.owners') && it.sizeBytes > 0)).toHaveLength(1);
   await expect(erase(again, 'r2')).rejects.toThrow('checksum');
 });
+
+it('finds the largest timestamp that is left when the latest records are erased', async () => {
+  const log = await open(mount(new MemoryDisk({ random })));
+  fill(log);
+  await erase(log, 'r99', 'r98');
+  expect(await log.maxTimestampOffset()).toMatchObject({ offset: 146, timestampMs: START_MS + 97 });
+  log.deleteRecordsBefore(at(147));
+  expect(await log.maxTimestampOffset()).toMatchObject({ offset: 148, timestampMs: START_MS });
+  log.deleteRecordsBefore(log.logEndOffset);
+  expect(await log.maxTimestampOffset()).toBeUndefined();
+});
