@@ -323,6 +323,14 @@ describe("the app's own writes", () => {
     expect(await stored('rows')).toBe('{"a":{"b":"y"},"flag":true}');
   });
 
+  it('lose an unknown field behind hundreds of renamed ones', async () => {
+    const item = z.object({ a: z.number() }).transform(({ a }) => ({ b: a }));
+    const { room, run, stored } = await start(z.record(z.string(), item));
+    const items = Object.fromEntries(numbers(200).map((a) => [`k${a}`, { a }]));
+    await run(room.publish('events', { value: { ...items, last: { a: 1, hash: 1 } } }));
+    expect(JSON.parse(await stored('events'))).toEqual({ ...items, last: { a: 1 } });
+  });
+
   it('keep the digits of long numbers that a mutation reads and writes back', async () => {
     const { server, room, run, send, stored } = await start();
     const rows = server.app.topics.get('rows') as Site['change']['topic'];

@@ -48,17 +48,30 @@ export interface Search {
   /** The fields that may be unknown. */
   readonly paths: Iterable<Path>;
   readonly probesMax: number;
+  /** Tries all fields of one name and depth together. That is faster, but misses a name that is unknown only in places. */
+  readonly isByName?: boolean;
 }
 
 /** For a write. What the stored row already has is left alone. */
 export async function withoutUnknownFields(topic: object, suspects: Suspects): Promise<Dropped> {
   const { written, seen, convert } = suspects;
   const record = suspects.whole();
-  const paths = missing(written, seen, suspects.stored(), []);
-  const search = dropUnknownFields(topic, { record, seen, paths, probesMax: PROBES_MAX });
-  let step = search.next();
-  while (!step.done) step = search.next(await convert(step.value));
-  return step.value;
+  const paths = [...missing(written, seen, suspects.stored(), [])];
+  const run = async (isByName: boolean): Promise<Dropped> => {
+    const search = dropUnknownFields(topic, {
+      record,
+      seen,
+      paths,
+      probesMax: PROBES_MAX,
+      isByName,
+    });
+    let step = search.next();
+    while (!step.done) step = search.next(await convert(step.value));
+    return step.value;
+  };
+  const exact = await run(false);
+  if (exact.isComplete) return exact;
+  return { value: (await run(true)).value ?? exact.value, isComplete: false };
 }
 
 export function* dropUnknownFields(topic: object, search: Search): Trials<Dropped> {
@@ -93,7 +106,7 @@ export function* dropUnknownFields(topic: object, search: Search): Trials<Droppe
     } else if (fields.length > 1) {
       yield* drop(fields.slice(0, fields.length >> 1));
       yield* drop(fields.slice(fields.length >> 1));
-    } else if (fields[0]!.shape.length <= SHAPE_LENGTH_MAX) {
+    } else if (!search.isByName && fields[0]!.shape.length <= SHAPE_LENGTH_MAX) {
       const { shape, name } = fields[0]!;
       if (renamed.size >= SHAPES_MAX) renamed.clear();
       renamed.set(shape, (renamed.get(shape) ?? new Set<string>()).add(name));
@@ -106,7 +119,9 @@ export function* dropUnknownFields(topic: object, search: Search): Trials<Droppe
     if (typeof path.at(-1) === 'string') (byDepth[path.length] ??= []).push(path);
   for (const paths of Object.values(byDepth))
     yield* drop(
-      fieldsAt(paths, record, seen).filter(({ shape, name }) => !renamed.get(shape)?.has(name)),
+      search.isByName
+        ? joinedByName(fieldsAt(paths, record, seen))
+        : fieldsAt(paths, record, seen).filter(({ shape, name }) => !renamed.get(shape)?.has(name)),
     );
   return { value: hasDropped ? record : undefined, isComplete: probes <= probesMax };
 }
@@ -118,6 +133,15 @@ export function agrees(value: unknown, seen: unknown, again: unknown): boolean {
   return names.every((name) =>
     agrees(fieldOf(value, name), fieldOf(seen, name), fieldOf(again, name)),
   );
+}
+
+function joinedByName(fields: readonly Field[]): Field[] {
+  const byName = new Map<string, Container[]>();
+  for (const { name, parents } of fields) {
+    if (!byName.has(name)) byName.set(name, []);
+    for (const parent of parents) byName.get(name)!.push(parent);
+  }
+  return Array.from(byName, ([name, parents]) => ({ shape: '', name, parents }));
 }
 
 function fieldsAt(paths: readonly Path[], record: unknown, seen: unknown): Field[] {
