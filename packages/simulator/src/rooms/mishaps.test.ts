@@ -169,6 +169,18 @@ describe('a repeated write', () => {
 });
 
 describe("the server's code", () => {
+  it('with peers writes to one topic while another has filled the buffer', async () => {
+    const { world } = await startTestWorld({ sharesPartitions: true });
+    const server = world.servers[0]!.server!;
+    const room = server.room(ROOM);
+    const value = 'x'.repeat(1_000_000);
+    const busy = numbers(70).map(() => room.publish(messages, { value }));
+    const other = room.publish(tasks, { key: 'a', value: 1 });
+    void Promise.allSettled([...busy, other]);
+    await expect(world.result(busy.at(-1)!)).rejects.toMatchObject({ name: 'BufferFull' });
+    expect(await world.result(other)).toEqual({ offset: 0 });
+  });
+
   it('writes in the order of the calls, although a schema takes its time', async () => {
     let wait = (_: number): Promise<void> => Promise.resolve();
     const validate = (value: unknown) => wait(value === 0 ? 100 : 1).then(() => ({ value }));

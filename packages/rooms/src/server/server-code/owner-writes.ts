@@ -72,7 +72,7 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
     ({ room, topic, bytes }) => ({
       to: { room },
       queue: `${splitName(topic)[0]}|${room}`,
-      writtenBytes: bytes,
+      written: { topic: splitName(topic)[0], bytes },
     }),
   );
   return calls ? (request) => write({ ...request, ticket: serverWriter.nextTicket() }) : write;

@@ -8,7 +8,7 @@ import { obstacleOf } from './obstacle.ts';
 const COUNT_MAX = 100_000;
 const BYTES_MAX = 64 * 1024 * 1024;
 /** Each partition may have this share of the limits even if others have used them up. */
-const RESERVED_SHARE = 1 / 100;
+export const RESERVED_SHARE: number = 1 / 100;
 const TIMEOUT_MS = 120_000;
 
 export interface UnansweredWrite extends LedgerEntry<UnansweredWrite> {
@@ -21,7 +21,7 @@ export interface UnansweredWrite extends LedgerEntry<UnansweredWrite> {
   giveUp(error: Error): void;
 }
 
-interface Load {
+export interface Load {
   count: number;
   bytes: number;
 }

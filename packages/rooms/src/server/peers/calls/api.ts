@@ -14,7 +14,7 @@ export interface Route {
   /** Calls with the same queue begin in their order, also when they are repeated. They must have the same `to`. */
   readonly queue?: string | undefined;
   /** Set for a write, which ends with `OutcomeUnknown` after two minutes. */
-  readonly writtenBytes?: number;
+  readonly written?: { readonly topic: string; readonly bytes: number };
 }
 
 export interface Attempt {

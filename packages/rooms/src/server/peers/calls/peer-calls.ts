@@ -12,6 +12,7 @@ import {
   SchemaMismatch,
 } from '@odradek/client';
 import { RoomError } from '../../../client/errors.ts';
+import { RESERVED_SHARE, type Load } from '../../log/writes/server-ledger.ts';
 import type { Owner, Shares } from '../shares/api.ts';
 import { OnlyAtCaller, type Calls, type Procedure, type Route } from './api.ts';
 import { Callee, type CalleeOptions, type Subject } from './callee.ts';
@@ -43,6 +44,8 @@ export class PeerCalls implements Calls {
   readonly #errands = new Map<string | number, Errand>();
   /** By name, so that readers of streams cannot crowd out the server's code. */
   readonly #open = new Map<string, { count: number }>();
+  /** The open writes by topic. Each topic has a share of the limits, even if others have used them up. */
+  readonly #loads = new Map<string, Load>();
   #nextId = 0;
   #writtenBytes = 0;
   #isClosed = false;
@@ -78,11 +81,12 @@ export class PeerCalls implements Calls {
     return ['self', ...this.#options.shares.peers()];
   }
 
-  async call(name: string, request: object, { to, queue, writtenBytes }: Route): Promise<unknown> {
+  async call(name: string, request: object, { to, queue, written }: Route): Promise<unknown> {
     const open = this.#open.get(name)!;
-    const isWrite = writtenBytes !== undefined;
+    const isWrite = written !== undefined;
     if (this.#isClosed) throw new ClientClosed('the room server is closed');
-    if (open.count >= OPEN_MAX || (isWrite && this.#writtenBytes > WRITTEN_BYTES_MAX))
+    const isFull = open.count >= OPEN_MAX || (isWrite && this.#writtenBytes > WRITTEN_BYTES_MAX);
+    if (isFull && !(isWrite && this.#hasReserve(written.topic)))
       throw new BufferFull('too many calls wait for the room servers: await them');
     const { clock } = this.#options;
     const id = this.#nextId++;
@@ -91,7 +95,7 @@ export class PeerCalls implements Calls {
     const giveUp = (): void => errand.settle(call, 'reject', unanswered(errand.cause));
     const timer = isWrite ? clock.setTimeout(giveUp, PATIENCE_MS + OWNERS_ERROR_MS) : undefined;
     open.count++;
-    this.#writtenBytes += writtenBytes ?? 0;
+    if (isWrite) this.#count(written, 1);
     try {
       return await new Promise((resolve, reject) =>
         errand.add((call = { id, name, request, wasSent: false, resolve, reject })),
@@ -99,7 +103,7 @@ export class PeerCalls implements Calls {
     } finally {
       if (timer !== undefined) clock.clearTimeout(timer);
       open.count--;
-      this.#writtenBytes -= writtenBytes ?? 0;
+      if (isWrite) this.#count(written, -1);
     }
   }
 
@@ -113,6 +117,19 @@ export class PeerCalls implements Calls {
     for (const errand of this.#errands.values()) errand.close();
     this.#callee.close();
     this.rollCall.close();
+  }
+
+  #hasReserve(topic: string): boolean {
+    const { count = 0, bytes = 0 } = this.#loads.get(topic) ?? {};
+    return count < OPEN_MAX * RESERVED_SHARE && bytes <= WRITTEN_BYTES_MAX * RESERVED_SHARE;
+  }
+
+  #count({ topic, bytes }: NonNullable<Route['written']>, sign: 1 | -1): void {
+    if (!this.#loads.has(topic)) this.#loads.set(topic, { count: 0, bytes: 0 });
+    const load = this.#loads.get(topic)!;
+    load.count += sign;
+    load.bytes += sign * bytes;
+    this.#writtenBytes += sign * bytes;
   }
 
   #errandOf(key: string | number, to: Route['to']): Errand {
