@@ -90,7 +90,7 @@ function checkSpelling(
 }
 
 /** Whether the schema still has a field of `except`. The view is then taken to be up to date where no trial can tell. */
-export function isCurrent(
+function isCurrent(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],

@@ -1,16 +1,15 @@
 /**
  * Migrates an old row for a user who sees only some of its fields. Runs with made-up values in the hidden fields decide
- * whether the user gets the row, and give its shown fields. A shown field has its real value instead in two cases: an
- * index needs that value, or the function accepts no made-up one.
+ * whether the user gets the row, and give its shown fields. If the function accepts no made-up value, runs with values
+ * near the real ones decide, and the user gets the real result.
  */
 import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
-import { changesTo, versionOf, withChanges } from '@odradek/client/versions';
+import { changesTo, lifted, versionOf, withChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import { IndexedField } from '../../queries/indexed-field.ts';
 import { isWords } from '../../queries/search/hook.ts';
-import { fieldsOf } from '../../records/patch.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField, isCurrent } from './hidden-names.ts';
+import { MovedField } from './hidden-names.ts';
 import { bytesOf, inputOf, knownPartOf, type KnownRow } from './known-row.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import {
@@ -29,7 +28,7 @@ const TELLING_LENGTH_MIN = 6;
 export interface MigratedRow {
   /** It may still have the hidden fields. */
   readonly row: KnownRow;
-  /** The fields whose real values differ from those of the made-up runs. `row` has a real one only if an index needs it. */
+  /** The fields whose real values differ from those of the made-up runs. */
   readonly replaced: readonly string[];
   /** Whether a function has accepted no made-up value, so that its real result was taken. */
   readonly isUntested?: boolean;
@@ -64,13 +63,11 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
     if (outcome === undefined) {
-      const undeclared = undeclaredNames(topic, row, version, choice);
-      const fed = fieldsFedBy(changes, input, undeclared)?.find(isGuarded);
+      const fed = fieldsFedBy(changes, input, hidden)?.find(isGuarded);
       if (fed !== undefined)
         throw new MovedField(`a migration of ${topic.name} computes ${fed} from a hidden field`);
       isUntested = true;
       value = afterFunctions(changes, input);
-      // Nothing else of the real result decides whether the row is shown, because the absence of a row would tell of it.
       const copy = fieldWithHiddenText(input, Object(value), hidden, isGuarded);
       if (copy !== undefined)
         throw new MovedField(`a migration of ${topic.name} copies a hidden field into ${copy}`);
@@ -88,6 +85,7 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   const madeUp: Fields = Object(inputOf(topic, tried));
   const real: Fields = Object(inputOf(topic, row.whole));
   const indexed = neededByIndexes(topic, choice, madeUp, real);
+  checkIndexed(topic, row, choice, indexed);
   const fields = merged(madeUp, real, (name) => !indexed.includes(name));
   return {
     row: { record: row.record, ...knownFormOf(topic, fields, choice) },
@@ -97,21 +95,23 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
 }
 
 /**
- * The fields of `except` that the schema does not declare, by the names that they have in the migration to `version`. Its
- * function may have moved these since the view was written.
+ * Takes the fields that an index needs with their real values, which differ from the made-up ones. That is harmless only
+ * for a hidden field, and for one that differs in each run, such as the present time.
  */
-function undeclaredNames(
+function checkIndexed(
   topic: AnyTopic,
   row: KnownRow,
-  version: number,
   choice: Choice,
-): string[] {
-  if (choice.kind === 'only') return [];
-  const stored = [...fieldsOf(row.bytes).keys()];
-  return choice.names.flatMap((name) => {
-    const trail = trailOf(topic, name);
-    return isCurrent(topic, row, stored, name, trail) ? [] : namesAt(trail, version);
-  });
+  indexed: readonly string[],
+): void {
+  const shown = indexed.filter((name) => !isHiddenNow(topic, choice, name));
+  if (shown.length === 0) return;
+  const { value, headers } = row.record;
+  const again = lifted(topic, { value, headers }).value!;
+  const unstable = differences(Object(inputOf(topic, row.whole)), Object(inputOf(topic, again)));
+  const field = shown.find((name) => !unstable.includes(name));
+  if (field !== undefined)
+    throw new MovedField(`a migration of ${topic.name} computes ${field} from a hidden field`);
 }
 
 /** The first guarded field of a result that contains the text of a hidden field, unless the user sees that text anyway. */

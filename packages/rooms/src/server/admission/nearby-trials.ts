@@ -18,7 +18,6 @@ export function fieldsFedBy(
 ): string[] | undefined {
   const result = resultOf(changes, row);
   if (result === undefined) return undefined;
-  const unstable = differences(result, resultOf(changes, row) ?? result);
   const fed = hidden.flatMap((name) => {
     const value = fieldOf(row, name);
     const others = neighboursOf(value).flatMap<Fields>(
@@ -29,6 +28,8 @@ export function fieldsFedBy(
     if (value === undefined || fieldOf(result, name) !== undefined) return [];
     return differences(row, result).filter((it) => fieldOf(result, it) !== undefined);
   });
+  // This run comes last, so that it notices a clock that has moved during the others.
+  const unstable = differences(result, resultOf(changes, row) ?? result);
   return fed.filter((name) => !unstable.includes(name));
 }
 

@@ -5,6 +5,7 @@ import { topicOrTable } from '../../app/tables.ts';
 import { jsonSchemaOf, type JsonSchema } from '../../queries/field-types.ts';
 import { partOfSchema, type Schema, type SchemaPart } from '../../queries/schema-parts.ts';
 import { PROBE, showsProbe, type Path } from './hidden-fields.ts';
+import { refusesName } from './strict-objects.ts';
 
 const PROBED_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
@@ -21,8 +22,8 @@ interface Known {
   readonly probed: Map<string, Reaction>;
 }
 
-/** To a value that no declared field takes. */
-type Reaction = 'ignores' | 'shows' | 'refuses';
+/** To a value that no declared field takes. A schema that 'lacks' the field drops it, or refuses its name. */
+type Reaction = 'lacks' | 'shows' | 'refuses';
 
 const knownByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Known>();
 
@@ -45,11 +46,21 @@ function knownOf(topic: AnyTopic): Known {
 /** Whether the schema may convert a row as a whole, so that one field of its output can depend on another of its input. */
 export const convertsRows = (topic: AnyTopic): boolean => knownOf(topic).convertsRows;
 
-function hasConversion(root: Schema): boolean {
+const hasConversion = (root: Schema): boolean => hasPart(root, ({ kind }) => kind === 'conversion');
+
+/** Whether some member of the schema is known to take this field. */
+const takesField = (root: Schema, name: string): boolean =>
+  hasPart(
+    root,
+    (it) => it.kind === 'object' && (it.rest !== 'dropped' || Object.hasOwn(it.fields, name)),
+  );
+
+/** Searches the schemas that get the whole row. Also true if they are too many. */
+function hasPart(root: Schema, matches: (part: SchemaPart) => boolean): boolean {
   const all = new Set([root]);
   for (const schema of all) {
     const part = partOrConversion(schema);
-    if (part.kind === 'conversion' || all.size > PROBED_MAX) return true;
+    if (matches(part) || all.size > PROBED_MAX) return true;
     if (part.kind === 'default') all.add(part.inner);
     if (part.kind === 'group') for (const member of part.members) all.add(member);
   }
@@ -152,7 +163,7 @@ export function lacksField(
   const { declared } = knownOf(topic);
   if (declared) return !declared.includes(name);
   if (stored.some((field) => name.startsWith(`${field}.`))) return true;
-  return reactionTo(topic, name, row, stored) === 'ignores';
+  return reactionTo(topic, name, row, stored) === 'lacks';
 }
 
 /** Takes the same as `lacksField`. True if the schema names the field, and does not merely let it through. */
@@ -188,10 +199,11 @@ function probe(topic: AnyTopic, name: string, row: Uint8Array): Reaction {
     if (!(output instanceof Promise))
       return Object.hasOwn(Object(output), name) || showsProbe(output, new Set())
         ? 'shows'
-        : 'ignores';
+        : 'lacks';
     output.catch(() => {});
   } catch {
-    // The schema has looked at the field.
+    const schema = topic.value.schema!;
+    if (!takesField(schema, name) && refusesName(schema, utf8Decode(row), name)) return 'lacks';
   }
   return 'refuses';
 }

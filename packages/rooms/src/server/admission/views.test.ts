@@ -4,6 +4,7 @@ import { seededRandom, seeds } from '@odradek/ports/testing';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
+import { z as z3 } from 'zod/v3';
 import { defineApp } from '../../app/define-app.ts';
 import { refuse } from '../../app/refusal.ts';
 import { digestTimeOf } from '../../records/digest.ts';
@@ -13,6 +14,7 @@ import { LogRecord, textHeader } from '../log/log-record.ts';
 import { sightOf, viewOf } from './views.ts';
 
 const Order = z.object({ id: z.number(), price: z.number().optional() });
+const StrictOrder = z3.object({ id: z3.number(), price: z3.number().optional() }).strict();
 
 const rowOf = (json = '{"id":1,"price":2}', version = 1): LogRecord =>
   new LogRecord({
@@ -151,6 +153,9 @@ describe('a view', () => {
   it.each([
     ['a schema', Order],
     ['a strict schema', Order.strict()],
+    ['a strict schema that lists no fields', unlisted(Order.strict())],
+    ['a strict schema of Zod 3', StrictOrder as never],
+    ['a strict schema with a transform', StrictOrder.transform((it) => it) as never],
     [
       'a schema that lists no fields',
       { '~standard': { ...Order['~standard'], jsonSchema: undefined } } as never,
@@ -165,6 +170,14 @@ describe('a view', () => {
   it('may name a field of another member of a union', () => {
     const schema = z.union([Order, z.object({ note: z.string().optional() })]);
     expect(start(() => ({ except: ['note'] }), schema).show()).toBeDefined();
+  });
+
+  it.each([
+    z3.union([StrictOrder, z3.object({ to: z3.string(), note: z3.string().optional() }).strict()]),
+    z3.record(z3.number().min(1)),
+    unlisted(Order.catchall(z.object({ text: z.string() }))),
+  ])('takes no name for misspelt that other rows can have: %#', (schema) => {
+    expect(start(() => ({ except: ['note'] }), schema as never).show()).toBeDefined();
   });
 
   it('hides the row for a path into a field, also without a schema', () => {
@@ -509,15 +522,23 @@ describe('an old row whose migration reacts to some hidden values', () => {
     expect(warn.mock.calls[0]![0]).toContain('for some values');
   });
 
-  it('has the value by which an index finds it, with a warning', () => {
+  it('is hidden if an index has the real value, with a warning', () => {
     const migration: Migration = (row) => ({
       ...row,
       ...(row.grade === GRADES[3] && { parking: true, floor: 9 }),
     });
     const rule = () => ({ except: ['grade'] });
     const { text, warn } = startIndexed({ byParking: ['parking'] }, rule, Staff, migration);
-    expect(text('{"id":1,"grade":"director"}')).toBe('{"id":1,"parking":true}');
-    expect(warn.mock.calls[0]![0]).toContain('for some values');
+    expect(text('{"id":1,"grade":"director"}')).toBeUndefined();
+    expect(warn.mock.calls[0]![0]).toContain('may have moved');
+    expect(text('{"id":1,"grade":"clerk"}')).toBe('{"id":1}');
+  });
+
+  it('is shown if an indexed field only differs because the clock has moved', () => {
+    let calls = 0;
+    const migration: Migration = (row) => ({ ...row, floor: Math.min(calls++, 1) });
+    const { text } = startIndexed({ byFloor: ['floor'] }, hideGrade, Staff, migration);
+    expect(text(DIRECTOR)).toBe('{"id":1,"floor":0}');
   });
 
   const promote: Migration = (row) =>
@@ -530,10 +551,10 @@ describe('an old row whose migration reacts to some hidden values', () => {
     expect(text(DIRECTOR)).toBe('{"id":1}');
   });
 
-  it('has the value from which the schema computes an indexed field, and no other', () => {
+  it('is hidden if the schema computes an indexed field from the real value', () => {
     const schema = Staff.transform((it) => ({ ...it, drives: it.parking === true }));
     const { text } = startIndexed({ byDriving: ['drives'] }, hideGrade, schema, promote);
-    expect(text(DIRECTOR)).toBe('{"id":1,"parking":true}');
+    expect(text(DIRECTOR)).toBeUndefined();
   });
 
   it('is shown although the schema compares the replaced field with the hidden one', () => {
@@ -706,6 +727,17 @@ describe('an old row whose migration checks a hidden value', () => {
       expect(texts).toEqual([undefined, undefined]);
       expect(warnings[0]).toContain('may have moved');
     });
+
+    it.each(VERDICTS)(
+      'is hidden under %j if the function computes from the real one',
+      (verdict) => {
+        const computing = leaking((value) => CODES.indexOf(check(value) as string));
+        const schema = Person.extend({ secret: z.string().optional() });
+        const { texts, warnings } = worldsOf(verdict, schema, computing, CODES);
+        expect(texts).toEqual([undefined, undefined]);
+        expect(warnings[0]).toContain('may have moved');
+      },
+    );
 
     const UNDECLARED = [Person, unlisted(Person), NO_SCHEMA];
 

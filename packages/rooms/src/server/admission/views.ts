@@ -38,9 +38,9 @@ const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is
 const MOVED =
   'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
 const REPLACED =
-  'the function of a migration computes a shown field from a hidden one for some values, and users get the result if an index needs it or the row is written again: hide that field too';
+  'the function of a migration computes a shown field from a hidden one for some values, and users get the result if the row is written again: hide that field too';
 const UNTESTED =
-  'the function of a migration accepts no made-up value for the hidden fields, so users get whatever it computes from the real ones: give these fields two `examples` in the schema, or change them with `convert`';
+  'the function of a migration accepts no made-up value for the hidden fields, so users may get what it computes from the real ones: give these fields two `examples` in the schema, or change them with `convert`';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
