@@ -104,7 +104,7 @@ async function start(event: Event, limit: Limit) {
     goOn();
     await world.wait(limit === 'link' ? 6000 : 1000);
   }
-  return { world, room, page, gone, leaked, interrupt, pause };
+  return { world, room, page, gone, leaked, interrupt, pause, goOn };
 }
 
 function show(page: ClientPage, kind: Kind) {
@@ -225,4 +225,29 @@ it('does not take the state of a pass for complete offline, also after a reload'
   const reloaded = show(page, 'window');
   await world.wait(5000);
   expect([keysOf(reloaded.rows), reloaded.isComplete]).toEqual([keysOf(shown.rows), false]);
+});
+
+it('stops emptying a list that just gets complete between two changes of rights', async () => {
+  const { world, room, page, gone, leaked, interrupt, pause, goOn } = await start(
+    'hiding recheck',
+    'link',
+  );
+  const store = query(page.front().room(ROOM), comments, { limit: 200 });
+  const lengths = [0];
+  store.subscribe(() => lengths.push(store.getSnapshot().rows.length));
+  await page.lead();
+  for (const [tick, doomed] of DOOMED.slice(0, 12).entries()) {
+    await world.result(room.mutate(write, tick));
+    await interrupt(doomed);
+    for (let sent = 0; sent < 9; sent++) {
+      await world.wait(1333);
+      goOn();
+    }
+  }
+  const emptyings = lengths.filter((length, at) => length === 0 && lengths[at - 1]! > 0);
+  for (let n = 0; n < 20; n++) await pause();
+  const { rows, isComplete } = store.getSnapshot();
+  expect([rows.filter(({ key }) => gone.has(key)), isComplete]).toEqual([[], true]);
+  expect(emptyings.length).toBeLessThanOrEqual(2);
+  expect([leaked, page.errors]).toEqual([[], []]);
 });

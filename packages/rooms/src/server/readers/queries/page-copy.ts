@@ -186,6 +186,7 @@ export class PageCopy implements Audited {
   #takeBack(): void {
     this.#clearDeadline();
     this.#persistence.survives();
+    if (!this.#isCount) this.#persistence.onListEmptied();
     if (this.#sender.wishes.views) {
       this.#sender.takeBack();
       this.#shown = 'nothing';

@@ -39,6 +39,18 @@ it('counts anew when the answer has been complete', () => {
   expect(setBackAt(3000, 4000, 5000)).toEqual([false, false, true]);
 });
 
+it('begins at once after two emptied lists, until the answer has kept up for a minute', () => {
+  const { persistence, setBackAt } = start();
+  for (const timeMs of [0, 10_000]) {
+    expect(setBackAt(timeMs, timeMs + 500)).toEqual([false, false]);
+    persistence.onListEmptied();
+    persistence.onComplete();
+  }
+  expect(setBackAt(70_000)).toEqual([true]);
+  persistence.onComplete();
+  expect(setBackAt(71_000)).toEqual([false]);
+});
+
 it('needs another pass until that begins, whatever setbacks come first', () => {
   const { persistence, setBackAt } = start();
   setBackAt(0, 1000, 2000);
