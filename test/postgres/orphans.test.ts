@@ -144,6 +144,35 @@ it('refuses each way to create the key, and commits nothing', async () => {
   await asBob("update issues set title = 'restored' where id = 'a'");
 });
 
+const publish = (key: string, room = 'team/1'): string =>
+  `select odradek.publish('${room}', 'issues', '${key}', '{}')`;
+
+async function hasIssue(key: string, room = 'team/1'): Promise<boolean> {
+  await bridge.caughtUp();
+  return (await broker.room(room).query(issues, { key })).length > 0;
+}
+
+it("tells a user's mutation from other transactions that take several steps", async () => {
+  await addNote('large');
+  const large = `${publish('large')};
+    select odradek.publish('team/1', 'issues/uses', 'filler', '{}') from generate_series(1, 4100)`;
+  await asBob(large);
+  expect(await hasIssue('large')).toBe(false);
+  await pool.query(large);
+  expect(await hasIssue('large')).toBe(true);
+});
+
+it.each(['read committed', 'serializable'])(
+  'does not let a mutation publish the key in another room under %s',
+  async (level) => {
+    await addNote(level, 'team/2');
+    await asBob(`set transaction isolation level ${level};
+      ${publish(level, 'team/2')}; ${publish(`free ${level}`, 'team/2')}`);
+    expect(await hasIssue(level, 'team/2')).toBe(false);
+    expect(await hasIssue(`free ${level}`, 'team/2')).toBe(true);
+  },
+);
+
 it('counts synced children, unless the mutation writes them or moves them with their parent', async () => {
   await pool.query("insert into comments values ('c', 'c'); insert into likes values ('d', 'd')");
   await bridge.caughtUp();

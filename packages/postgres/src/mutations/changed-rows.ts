@@ -78,6 +78,20 @@ export const publishedBy = (sql: Queryable, tables: readonly string[]): Promise<
      where transaction = pg_current_xact_id() and key is not null and ${isIn('topic', 'key', tables)}`,
   );
 
+/**
+ * A statement that gives an author to the rows that this transaction has published to the tables without one. Under
+ * serializable it would conflict with every other call, so there it runs only if a lock shows that something was published.
+ */
+export const namingAuthor = (author: string, tables: readonly string[]): string =>
+  `do ${literal(`begin
+    if current_setting('transaction_isolation') <> 'serializable'
+      or exists (select from pg_locks where pid = pg_backend_pid() and relation = 'odradek.changes'::regclass and mode = 'RowExclusiveLock')
+    then
+      update odradek.changes set author = ${literal(author)}
+      where transaction = pg_current_xact_id() and author is null and value is not null and ${isIn('topic', 'key', tables)};
+    end if;
+  end`)}`;
+
 function checkWaiting(count: number): void {
   if (count > WAITING_MAX)
     throw new Error(

@@ -11,6 +11,7 @@ import { restoringRole, type Opened, type Refused } from './call-record.ts';
 import {
   OWN_NOTES,
   audiencesOf,
+  namingAuthor,
   notedIn,
   publishedBy,
   rowsOf,
@@ -54,8 +55,8 @@ export async function refusalOfAdoption(
 }
 
 async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | undefined> {
-  const { call, pool, sql, opened, lockTimeoutMs, locks } = open;
-  const synced = await syncedParentsOf(sql, opened, check);
+  const { call, pool, sql, lockTimeoutMs, locks } = open;
+  const synced = await syncedParentsOf(open, check);
   if (synced === undefined) return undefined;
   await locks.take(synced.locks);
   const noted = await notedIn(sql, OWN_NOTES, check.parents);
@@ -96,14 +97,15 @@ const blindSpotOf = (parents: readonly string[]): string => `(
 
 /**
  * Resolves with undefined if no parent is synced, and rejects if notes may be missing. It also ends a role that the
- * function has set, which may not read the schema.
+ * function has set, which may not read the schema. And it makes the user the author of published parents, so that a bridge
+ * checks those.
  */
 async function syncedParentsOf(
-  sql: Queryable,
-  opened: Opened,
+  { call, sql, opened }: OpenCall,
   check: OrphanCheck,
 ): Promise<SyncedParents | undefined> {
   const results: unknown = await sql.query(`${restoringRole(opened)};
+    ${namingAuthor(call.user.id, check.parents)};
     select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull",
       ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(check.parents)} as "blindSpot"
     where exists (${audiencesOf(check.parents)})`);

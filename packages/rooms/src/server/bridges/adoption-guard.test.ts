@@ -71,6 +71,8 @@ describe('a change is checked', () => {
     { isChecked: true, changes: [[OF_BOB]] },
     { isChecked: true, changes: [[PARENT, CALL]] },
     { isChecked: true, changes: [[SYNCED, CALL]] },
+    { isChecked: true, changes: [[{ ...CUT, author: 'bob' }]] },
+    { isChecked: false, changes: [[CUT]] },
     { isChecked: false, changes: [[PARENT]] },
     { isChecked: false, changes: [[PARENT], [CALL]] },
     { isChecked: false, changes: [[PARENT, { ...CALL, author: null }]] },
@@ -84,18 +86,6 @@ describe('a change is checked', () => {
   ])("if it writes a parent in a user's name: %#", async ({ isChecked, changes, room }) => {
     const { guardOf } = await start(undefined, [OUTSIDE]);
     expect(guardOf(changesOf(changes), room) !== undefined).toBe(isChecked);
-  });
-
-  it.each([
-    { isChecked: true, changes: [[CHILD], [CUT]], mutations: [{ topic: issues }, OUTSIDE] },
-    { isChecked: false, changes: [[CUT], [CHILD]], mutations: [OUTSIDE] },
-    { isChecked: false, changes: [[{ ...CUT, isOfTable: true }]], mutations: [OUTSIDE] },
-    { isChecked: false, changes: [[CUT]], mutations: [{ topic: issues }] },
-    { isChecked: false, changes: [[CUT]], mutations: [{ ...OUTSIDE, topic: { name: 'other' } }] },
-    { isChecked: false, changes: [[CUT]], mutations: undefined },
-  ])('if the call of its transaction may still come: %#', async (given) => {
-    const { guardOf } = await start(undefined, given.mutations);
-    expect(guardOf(changesOf(given.changes)) !== undefined).toBe(given.isChecked);
   });
 });
 

@@ -1,6 +1,7 @@
 /**
  * Keeps a database from publishing, in a user's name, a row that would take over the children of a deleted parent
  * (admission/orphans.ts). A change is in a user's name if it has an author, or belongs to the call of a user's mutation.
+ * That call may be in another room or a later `write`, so a mutation names its user in the parents that it publishes.
  *
  * A row of a synced table is always written. The database has committed it, and a reconciliation would bring it anyway.
  * So a user's mutation is checked before its commit (admission/outside-orphans.ts). If its row has children all the same,
@@ -53,16 +54,13 @@ export class AdoptionGuard {
   static of(place: Place, changes: readonly OutsideChange[]): AdoptionGuard | undefined {
     if (place.services.app.rulesOf(place.room)?.view === undefined) return undefined;
     const parentWrites = new Map<number, ParentWrite>();
-    const transactions = transactionsOf(changes);
-    for (const transaction of transactions) {
+    for (const transaction of transactionsOf(changes)) {
       const last = transaction.at(-1)!;
-      const isCut = transaction === transactions.at(-1) && last.hasMore;
-      // The call comes last, so the first part of a transaction does not tell whether it has one.
-      const isOfUser = last.call ? last.author !== null : isCut && hasOutsideMutation(place);
+      const isOfUser = last.call !== undefined && last.author !== null;
       let written: Set<string | null> | undefined;
       for (const { position, key, value, author, isOfTable } of transaction) {
         if (key === null || value === null) continue;
-        if (isOfTable ? !(last.call && isOfUser) : author === null && !isOfUser) continue;
+        if (!isOfUser && (isOfTable || author === null)) continue;
         const children = tablesBelow(place, key);
         if (children.length === 0) continue;
         written ??= new Set(transaction.map((change) => change.key));
@@ -145,8 +143,3 @@ export class AdoptionGuard {
     }
   }
 }
-
-const hasOutsideMutation = ({ services, topic }: Place): boolean =>
-  [...(services.app.mutations?.values() ?? [])].some(
-    (mutation) => mutation.runOutside !== undefined && mutation.topic.name === topic,
-  );
