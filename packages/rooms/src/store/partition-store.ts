@@ -13,6 +13,7 @@ import {
   type Inheritance,
 } from './state/layout.ts';
 import { REMEMBERED_MS, RoomStore } from './state/room-store.ts';
+import { IndexWarnings } from './state/index-warnings.ts';
 import { StaleIndexes } from './state/stale-indexes.ts';
 import { BufferedTable, StoreRetired, retired } from './table/buffered-table.ts';
 import { jsonCodec } from './table/codecs.ts';
@@ -58,6 +59,7 @@ export class PartitionStore implements Buffered {
   readonly name: string;
   readonly tables: readonly IndexedTable[];
   readonly staleIndexes: StaleIndexes;
+  readonly #indexWarnings: IndexWarnings;
   /** `load` and `clear` replace it. */
   state!: RoomStore;
   /** The store is of no use until its owner has called `load` or `clear`. */
@@ -102,6 +104,7 @@ export class PartitionStore implements Buffered {
     this.#hasQuotas = content.hasQuotas;
     this.#unusedFileMs = content.unusedFileMs;
     this.tables = content.tables;
+    this.#indexWarnings = new IndexWarnings(parts.logger, name);
     this.staleIndexes = new StaleIndexes(parts.clock, parts.logger, name);
   }
 
@@ -398,6 +401,7 @@ export class PartitionStore implements Buffered {
       ...{ table: this.#table, header, clock, slices, hasRows: this.#hasRows },
       unusedFileMs: this.#unusedFileMs,
       hashes: new Hashes(header.hashKey),
+      indexWarnings: this.#indexWarnings,
       staleIndexes: this.staleIndexes,
       onIndexChecked: () => this.onBuildStep(),
       fail: (error) => this.fail(error),

@@ -259,6 +259,8 @@ export class IndexEntries {
         : NO_KEYS;
       const isMigrated = after !== undefined && !isPlain(index, after);
       const present = isMigrated ? (migrated ??= jsonOf(described, after)) : json;
+      if (isMigrated && present === undefined && versionOf(after) < index.version)
+        this.#shared.indexWarnings.onUnmigratedRow(described.name, key, after.offset);
       const now = this.#keysOf(index, key, present);
       const terms = termsIn(index, present);
       if (isMigrated) this.#putNote(index, prefix, after, { ...now, terms });

@@ -154,6 +154,7 @@ export class Indexes {
     options: ScanOptions,
   ): ScanStep & { readonly rows: IndexedRow[] } {
     const step = this.#read(room, selection, options);
+    this.#shared.indexWarnings.checkOrder(selection, step.rows);
     const index = selection.indexing === 'output' ? this.#entries.find(selection) : undefined;
     if (index === undefined || !this.#entries.traitsOf(index).isConverted) return step;
     const { key } = this.#rooms.get(room);

@@ -4,6 +4,7 @@ import type { BufferedTable } from '../table/buffered-table.ts';
 import type { Between } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import type { HashKey, Hashes } from './keyed-hash.ts';
+import type { IndexWarnings } from './index-warnings.ts';
 import type { StaleIndexes } from './stale-indexes.ts';
 
 /** A table with another version is built again. */
@@ -167,6 +168,7 @@ export interface Shared {
   /** For when a change may have been made in part. */
   readonly fail: (error: unknown) => void;
   readonly staleIndexes: StaleIndexes;
+  readonly indexWarnings: IndexWarnings;
   /** An index has passed its check in a room (index-checks.ts). */
   readonly onIndexChecked: () => void;
   /** Does the first step at once. */
