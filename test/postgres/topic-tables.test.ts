@@ -1,5 +1,6 @@
 /** Tests several tables of Postgres in the tables of one topic. */
 import { readFileSync } from 'node:fs';
+import type { Logger } from '@odradek/ports';
 import { postgres } from '@odradek/postgres';
 import {
   childCount,
@@ -66,7 +67,13 @@ async function start() {
       'firm/:id': { read: () => true, mutations: [inSql], view: { notes: childOf(work, 'order') } },
     },
   });
-  const broker = await startBroker({ app, port: 0, logger: quietLogger(name) });
+  const warned: object[] = [];
+  const logger: Logger = {
+    ...quietLogger(name),
+    warn: (message, fields) => void warned.push({ message, ...fields }),
+    child: () => logger,
+  };
+  const broker = await startBroker({ app, port: 0, logger });
   const bridge = db.bridge(broker);
   onTestFinished(() => bridge.stop().then(() => broker.stop()));
   await bridge.caughtUp();
@@ -75,7 +82,7 @@ async function start() {
     await bridge.caughtUp();
     return (await room.read(of.name)).map(({ value }) => value);
   }
-  return { pool, db, broker, bridge, room, valuesOf };
+  return { pool, db, broker, bridge, room, valuesOf, warned };
 }
 
 it('shows a transaction over several tables at once, also one of several batches', async () => {
@@ -145,6 +152,16 @@ it("sets a row aside that is published in a user's name under the key of a delet
   ]);
   await pool.query(`select odradek.publish('${ROOM}', 'work', 'gone', '{"done": 2}')`);
   expect(await valuesOf(work)).toEqual([{ done: 0 }, { done: 2 }]);
+});
+
+it('warns once of a field that the schema lacks', async () => {
+  const { pool, valuesOf, warned } = await start();
+  warned.length = 0;
+  await pool.query(`select odradek.publish('${ROOM}', 'work/audit', null, '{"n": 1, "note": 2}')
+    from generate_series(1, 2)`);
+  expect(await valuesOf(audit)).toEqual([{ n: 1 }, { n: 1 }]);
+  expect(warned).toContainEqual(expect.objectContaining({ topic: 'work/audit', fields: 'note' }));
+  expect(warned.filter((it) => 'fields' in it)).toHaveLength(1);
 });
 
 it('refuses events until it has replaced the `publish` of an earlier release', async () => {

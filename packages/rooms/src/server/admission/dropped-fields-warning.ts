@@ -8,6 +8,9 @@ import { fieldOf } from './hidden-fields.ts';
 import { isJson } from './validate-form.ts';
 
 const PATH_LENGTH_MAX = 200;
+const NAMED_FIELDS_MAX = 1000;
+
+const namedFields = /*@__PURE__*/ new WeakMap<Services, Set<string>>();
 
 /** Usually it costs one walk over the value. It parses the stored bytes only if the schema's output lacks a field. */
 export function warnOfDroppedField(
@@ -25,6 +28,31 @@ export function warnOfDroppedField(
     'server code or a backend has written a field that the schema lacks, which is dropped',
     { topic: topic.name, field: path.slice(0, PATH_LENGTH_MAX) },
     topic.name,
+  );
+}
+
+/** A synced table may have further columns on purpose, and each row has them. So a server names each field only once. */
+export function warnOfDroppedColumns(
+  services: Services,
+  topic: AnyTopic,
+  given: unknown,
+  kept: unknown,
+): void {
+  const named = namedFields.get(services) ?? new Set<string>();
+  namedFields.set(services, named);
+  const paths: string[] = [];
+  for (const [name, value] of Object.entries(Object(given))) {
+    const id = `${topic.name} ${name.slice(0, PATH_LENGTH_MAX)}`;
+    if (named.has(id) || named.size >= NAMED_FIELDS_MAX) continue;
+    const path = firstMissing({ [name]: value }, kept);
+    if (path === undefined) continue;
+    named.add(id);
+    paths.push(path);
+  }
+  if (paths.length === 0) return;
+  services.logger.warn(
+    'a database sends fields that the schema lacks, which are dropped: add them to the schema, or leave them out of the value',
+    { topic: topic.name, fields: paths.join(', ').slice(0, PATH_LENGTH_MAX) },
   );
 }
 

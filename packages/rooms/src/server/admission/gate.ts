@@ -46,6 +46,8 @@ export interface Origin extends Pick<DecodeOptions, 'isUntimed'> {
   readonly allowance?: Allowance | undefined;
   /** Gets the fields that are left out of a write although the user may have chosen their values. The write may still be refused. */
   onLeftOut?(fields: readonly string[]): void;
+  /** Gets a value before and after it has lost the fields that the schema lacks. */
+  onDropped?(written: unknown, kept: unknown): void;
 }
 
 /** The row of a table has the name of its topic, and its stored key. */
@@ -296,6 +298,7 @@ async function withoutUnknown(it: Validation, written: unknown): Promise<Valued>
       { topic: topic.name },
     );
   if (dropped.value === undefined) return content;
+  origin.onDropped?.(written, dropped.value);
   // An update names its fields one by one, so an unknown one is a slip of any writer.
   if (it.policy.unknownFields === 'dropAndWarn' || write.removed !== undefined) {
     const fields = namesOf(written).filter((name) => fieldOf(dropped.value, name) === undefined);

@@ -3,7 +3,8 @@ import { versionOf, withVersion } from '@odradek/client/versions';
 import { isEventTable, tableOfRecord } from '../../app/tables.ts';
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { problemOfKey, problemOfRoom } from '../../records/keys.ts';
-import { validate, type Validated } from '../admission/gate.ts';
+import { warnOfDroppedColumns } from '../admission/dropped-fields-warning.ts';
+import { validate, type Origin, type Validated } from '../admission/gate.ts';
 import { isJson } from '../admission/validate-form.ts';
 import { WRITERS } from '../admission/writers.ts';
 import type { Refused } from '../log/writes/write.ts';
@@ -30,9 +31,14 @@ export function validateChange(
   const key = isEventTable(table) && isNewEvent(change) ? `${change.key}0` : change.key;
   // The value of a table's row is JSON already, so only a schema or a migration has a reason to parse it.
   const isEncoded = change.isOfTable && isJson(table) && change.version === (table.version ?? 1);
+  const origin: Origin = {
+    services,
+    isUntimed: true,
+    onDropped: (written, kept) => warnOfDroppedColumns(services, table, written, kept),
+  };
   const check = (value: Uint8Array | null): MaybePromise<Verdict> => {
     const write = { topic, room, key, value, headers: withVersion([], change.version), isEncoded };
-    return andThen(validate(WRITERS.app, { services, isUntimed: true }, write), change, verdictOf);
+    return andThen(validate(WRITERS.app, origin, write), change, verdictOf);
   };
   const { value } = change;
   const numbers = value && isJson(table) ? longNumbersIn(value) : [];
