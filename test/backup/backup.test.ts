@@ -112,7 +112,10 @@ describe('a backup of a running broker', () => {
     expect(made).toMatchObject({ code: 0, stderr: expect.stringContaining('the broker paused') });
     await until(async () => !(await readdir(data!)).some((name) => name.startsWith('~snapshot')));
 
-    expect(await odradek('restore', backup!, '-d', restored!)).toMatchObject({ code: 0 });
+    expect(await odradek('restore', backup!, '-d', restored!)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('repeat those deletions'),
+    });
     await using copy = await started(restored!);
     const numbers = async (topic: string) =>
       (await copy.read(topic)).map((it) => Number(textOf(it)));

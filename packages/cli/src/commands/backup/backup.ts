@@ -55,6 +55,10 @@ export const restore = (world: World, folder: string, options: RestoreOptions): 
       signal,
     });
     await printMessage(world, `restored ${directory}: ${describe(manifest)}`);
+    await printMessage(
+      world,
+      `what was deleted or erased after ${manifest.createdAt} is back: repeat those deletions before users connect`,
+    );
     await warnOfLackingStores(world, folder, manifest);
     if (replacedFolder !== undefined)
       await printMessage(
