@@ -88,7 +88,9 @@ it.each([true, false])(
     const database = new RoomDatabase('silent');
     const { outcome } = await startSilentWrite(database);
     await vi.advanceTimersByTimeAsync(isCommitting ? 40_000 : 20_000);
-    expect(await outcome).toContain('IndexedDB has not answered');
+    expect(await outcome).toContain(
+      `${isCommitting ? 'OutcomeUnknown' : 'Error'}: IndexedDB has not answered`,
+    );
     expect(await database.tryWrite()).toBeUndefined();
     database.close();
     await deleteDB('silent');

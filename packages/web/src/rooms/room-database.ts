@@ -1,5 +1,5 @@
 /** Keeps the outbox and the copies of one user's rooms in IndexedDB. All tables share one object store. */
-import { ClientClosed } from '@odradek/client/client-errors';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
 import { deleteDB, openDB, unwrap } from 'idb';
 import type { IDBPDatabase, IDBPTransaction } from 'idb';
@@ -106,9 +106,10 @@ export class RoomDatabase implements RoomStorage {
     const timeOut = async (): Promise<void> => {
       const error = new Error(NO_ANSWER);
       // A commit cannot be aborted, and may succeed on a slow disk. So it gets more time.
-      if (!abort(error)) await within(ANSWER_MS, committed, () => {});
+      const isCommitting = !abort(error);
+      if (isCommitting) await within(ANSWER_MS, committed, () => {});
       this.disconnect();
-      giveUp(error);
+      giveUp(isCommitting && mode !== 'read' ? new OutcomeUnknown(NO_ANSWER) : error);
       return committed;
     };
     const working = work({

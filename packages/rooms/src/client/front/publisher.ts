@@ -402,7 +402,7 @@ const adoptedElsewhere = (): Promise<never> =>
   );
 
 function storageFailed(error: unknown): never {
-  if (error instanceof ClientClosed) throw error;
+  if (error instanceof ClientClosed || error instanceof OutcomeUnknown) throw error;
   const reason = `the outbox cannot be used: ${String(error)}`;
   throw Object.assign(new RoomError({ errorName: 'StorageFailed', reason }), { cause: error });
 }
