@@ -8,6 +8,7 @@ import {
   countUnsentFiles,
   linkDirectly,
   madeAtOf,
+  needsFileCode,
   observerOf,
 } from '@odradek/rooms/client';
 import type { Claim, FileHome, MadeAt, RoomStorage, SessionOptions } from '@odradek/rooms/client';
@@ -100,16 +101,18 @@ async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<un
   return problem === LATE ? undefined : (problem ?? claiming);
 }
 
-/** Counts the writes in a database that this tab does not use. */
-export function countUnsentIn(name: string, count = countUnsent): Promise<Unsent> {
+function readIn<T>(name: string, read: (storage: RoomStorage) => Promise<T>): Promise<T> {
   const database = new RoomDatabase(name);
-  return count(database).finally(() => database.close());
+  return read(database).finally(() => database.close());
 }
+
+/** Counts the writes in a database that this tab does not use. */
+export const countUnsentIn = (name: string): Promise<Unsent> => readIn(name, countUnsent);
 
 /** Counts the files that are not uploaded. It does not create their database. */
 export async function countFilesOf(storageName: string): Promise<Unsent[]> {
   const name = fileDatabaseOf(storageName);
-  return (await hasDatabase(name)) ? [await countUnsentIn(name, countUnsentFiles)] : [];
+  return (await hasDatabase(name)) ? [await readIn(name, countUnsentFiles)] : [];
 }
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
@@ -212,14 +215,13 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     // The leader may be hidden, with slow timers, when the user returns to this tab.
     const resume = (): void => this.front.resume();
     this.#cleanUps = [watchNetwork(resume), network?.subscribe(resume), announceClient(this.front)];
-    const countFiles = async (): Promise<Unsent[]> => {
-      if (files.storage)
-        return (await files.storage.exists()) ? [await countUnsentFiles(files.storage)] : [];
-      return files.storageName && !data.guard.options.register.failure
-        ? countFilesOf(files.storageName)
-        : [];
+    const hasFiles = async (): Promise<boolean> => {
+      if (files.storage) return (await files.storage.exists()) && needsFileCode(files.storage);
+      if (!files.storageName || data.guard.options.register.failure) return false;
+      const database = fileDatabaseOf(files.storageName);
+      return (await hasDatabase(database)) && readIn(database, needsFileCode);
     };
-    this.#cleanUps.push(watchIdleUploads(host.clock, countFiles, (error) => this.#report(error)));
+    this.#cleanUps.push(watchIdleUploads(host.clock, hasFiles, (error) => this.#report(error)));
   }
 
   readonly room: Rooms['room'] = (name) => this.front.room(name);

@@ -3,10 +3,10 @@ import { fileKeyOf } from '../../files/identity.ts';
 import type { FileRef } from '../../files/reference.ts';
 import type { Failure } from '../errors.ts';
 import type { EntryState } from './entry.machine.ts';
-import { UNSENT } from './hook.ts';
+import { CACHED, UNSENT } from './hook.ts';
 
 /** `Entry` by its path. The entries that count at a sign-out are in `UNSENT`. */
-export const CACHED = 'cached';
+export { CACHED };
 /** `OpenBody` by its name. */
 export const OPEN_BODIES = 'open bodies';
 /** Has one number: the budget of the cache, in bytes. */

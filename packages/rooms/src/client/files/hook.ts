@@ -49,6 +49,14 @@ export interface FilesHook {
 /** The table with the files that are not uploaded (format.ts). */
 export const UNSENT = 'unsent';
 
+/** The table with all other files. */
+export const CACHED = 'cached';
+
+/** Whether there are files to upload, or copies that an erasure would have to remove. */
+export const needsFileCode = async (storage: RoomStorage): Promise<boolean> =>
+  (await countUnsentFiles(storage)).pending > 0 ||
+  (await storage.transact('read', (it) => it.list(CACHED, 1))).length > 0;
+
 export async function countUnsentFiles(storage: RoomStorage): Promise<UnsentFiles> {
   return countEntries((await storage.transact('read', (it) => it.list(UNSENT))) as []);
 }
