@@ -105,6 +105,33 @@ it('an app whose data was deleted gets the pending writes', async () => {
   expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
 });
 
+it.each([
+  [0, ['accepted']],
+  [8, []],
+])('an app that is restored after %i days of an empty server gets %j', async (days, expected) => {
+  const { world, page, refused, writeAndLeave, reach } = await start();
+  const restore = await backUp(world);
+  await writeAndLeave();
+  await whileStopped(world, async () => {
+    world.brokers[0]!.disk.replace();
+    for (const { store } of world.servers) store.lose();
+  });
+  expect(await reach(world)).toEqual(['pending']);
+  page.crash();
+  page.clockAheadMs = days * 86_400_000;
+  await page.lead({ address: 's1' });
+  await reach(world);
+  page.setOffline(true);
+  await restore();
+  expect(await reach(world)).toEqual(expected);
+  expect(await page.storage.transact('read', (all) => all.list('former app'))).toEqual([]);
+  if (days > 0) return;
+  // The empty server may have been staging, so only the app can say where its writes belong.
+  expect(refused).toMatchObject([{ errorName: 'OtherApp', value: 'pending' }]);
+  await world.result(refused[0]!.resend());
+  expect(await reach(world)).toEqual(['accepted', 'pending']);
+});
+
 it('a new token in the query needs no server, and no query is stored or told', async () => {
   const { world, page, claim, publish } = await start();
   await page.lead({ address: 's1?access_token=secret1&tenant=secret7' });

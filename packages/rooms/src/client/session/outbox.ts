@@ -12,6 +12,7 @@ import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
 import { readWrite, withHeld } from '../storage/held-writes.ts';
 import { KeptWrites } from '../storage/kept-writes.ts';
 import type { Review } from '../storage/kept-writes.ts';
+import type { StorageTransaction } from '../storage/storage.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
 
@@ -163,6 +164,20 @@ export class Outbox {
   async forgetAccepted(): Promise<void> {
     this.expire(Infinity);
     await this.#saving.finish();
+  }
+
+  /** Makes all kept writes pending. */
+  async reviveAccepted(): Promise<void> {
+    await this.#saving.finish();
+    for (const lane of [...this.lanes.values()]) {
+      const lost = await this.keptIn(lane);
+      await this.revise({ lane, removed: lost, lost, left: [] });
+    }
+  }
+
+  /** As `KeptWrites.add`. */
+  keep(transaction: StorageTransaction, writes: readonly KeptWrite[]): Promise<() => void> {
+    return this.#kept.add(transaction, writes);
   }
 
   async refusePending(refusal: WriteOutcome): Promise<void> {

@@ -13,6 +13,7 @@ import type { AppIdentity } from '../../wire/messages.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
 import {
   APP,
+  FORMER_APP,
   KEPT,
   KEPT_HEAD,
   KEPT_LANES,
@@ -20,11 +21,12 @@ import {
   readHead,
   writeHead,
 } from '../storage/format.ts';
-import type { Head, StoredApp, StoredWrite } from '../storage/format.ts';
+import type { FormerApp, Head, KeptWrite, StoredApp, StoredWrite } from '../storage/format.ts';
 import { putWrite, readPending, withHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
+import { KEPT_MS } from './recovery.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
@@ -173,6 +175,7 @@ export function askForApp({ clock, dial }: Asking): Promise<string | undefined> 
 /**
  * Before a session sends anything. Another app can answer at a known address. If it was created since the last welcome, it
  * has replaced the storage's app, as after the deletion of a data folder. An older one gets nothing that is stored.
+ * The kept writes of a replaced app are put aside, in case it is restored.
  *
  * @param app - undefined if the server is too old to name its app
  */
@@ -184,7 +187,12 @@ export async function admitApp(
 ): Promise<void> {
   const { id, ageMs = Infinity } = app ?? {};
   const seenAtMs = clock.wallTimeMs();
-  const known = await storage.transact('read', readApp);
+  const [known, former] = await storage.transact('read', (transaction) =>
+    Promise.all([
+      readApp(transaction),
+      transaction.get(FORMER_APP, 0) as Promise<FormerApp | undefined>,
+    ]),
+  );
   const isOther = (known.id ?? id) !== id;
   const own = address && storedFormOf(address);
   const isUnknown = !!own && known.addresses.length > 0 && !known.addresses.includes(own);
@@ -211,16 +219,32 @@ export async function admitApp(
   const isMixed = known.doubted?.some((name) => known.isQueryStrict || !varying.includes(name));
   // The address that has lent the storage has never been confirmed, and may lead to another app.
   const takesOver = isUnknown && !known.id;
-  const isOlder = isOther && seenAtMs - ageMs < known.seenAtMs!;
+  const isBack = isOther && former && former.id === id;
+  const isOlder = isBack || (isOther && seenAtMs - ageMs < known.seenAtMs!);
+  const isExpired = former && former.untilMs < seenAtMs;
+  const putsAside = isOther && !isOlder && (!former || isExpired);
+  if (putsAside)
+    await storage
+      .transact('relaxed', async (transaction) => {
+        transaction.put(FORMER_APP, 1, await transaction.list(KEPT));
+        transaction.put(FORMER_APP, 0, { id: known.id, untilMs: seenAtMs + KEPT_MS });
+      })
+      // A full storage must still send. These writes are reported as lost in any case.
+      .catch(() => {});
   if (isOlder) {
     for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     for (const key of cache.spare) cache.drop(key);
+    // Only the app's code knows whether what the other server has accepted belongs here.
+    if (isBack) await outbox.reviveAccepted();
     await outbox.refusePending(OTHER_APP);
     await outbox.forgetAccepted();
   } else if (isMixed) await outbox.refusePending(OTHER_APP);
   else if (takesOver) await outbox.forgetAccepted();
   const noting = storage.transact('relaxed', async (transaction, head) => {
     const { addresses, parameters, isQueryStrict } = await readApp(transaction);
+    const aside = isBack && ((await transaction.get(FORMER_APP, 1)) as KeptWrite[] | undefined);
+    const onKept = aside && (await outbox.keep(transaction, aside));
+    if (isBack || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
     const dropped = own && (isOther || takesOver) && addresses.find((it) => it !== own);
     if (dropped) {
       const unnamed = takesOver || isOlder ? dropped : undefined;
@@ -236,7 +260,9 @@ export async function admitApp(
       varying,
       isQueryStrict: isQueryStrict && !isOther,
     });
+    return onKept;
   });
   // A full storage must still send. The outbox reports it, and the next welcome is noted again.
-  await (isOther || isMixed || takesOver ? noting : void noting.catch(() => {}));
+  const onKept = await (isOther || isMixed || takesOver ? noting : void noting.catch(() => {}));
+  if (onKept) onKept();
 }

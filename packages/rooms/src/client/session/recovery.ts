@@ -10,7 +10,7 @@ import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
 
-const KEPT_MS = 7 * 86_400_000;
+export const KEPT_MS = 7 * 86_400_000;
 /** Rooms that have nothing to write come after the joined ones, and one after the other. */
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;

@@ -17,6 +17,8 @@ export const COPIES = 'copies';
 export const KEPT = 'kept';
 export const KEPT_HEAD = 'kept head';
 export const KEPT_LANES = 'kept lanes';
+/** Has a `FormerApp` at 0, and its kept writes at 1. */
+export const FORMER_APP = 'former app';
 /** `CopiedRecord` by offset (events) or by key (rows). */
 export const recordsTableOf = (copyKey: string): string => `records|${copyKey}`;
 
@@ -74,6 +76,13 @@ export interface StoredApp {
   readonly doubted?: readonly string[];
   /** Another query at the same path has led to another app, so no address may borrow the storage any more. */
   readonly isQueryStrict?: boolean | undefined;
+}
+
+/** An app that a new one has replaced at its address. It may still be restored from a backup. */
+export interface FormerApp {
+  readonly id: string;
+  /** By this device's clock. */
+  readonly untilMs: number;
 }
 
 /** An address that no server had confirmed when a write was made there. */
