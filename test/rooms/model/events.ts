@@ -48,7 +48,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
       say(`${user}, without options`);
       const unclear = ROOMS.flatMap((room) => unclearRows(model.room(room), user));
       try {
-        await expectErased(site, site.server.eraseAuthor(user));
+        await expectErased(site, site.server.eraseAuthor(user), model.shownEditsOf(user));
       } catch (error) {
         // Compaction may have removed the proof that a row is the user's alone.
         const mayAsk = unclear.length > 0 || site.isCompacted;
@@ -71,6 +71,7 @@ export const EVENTS: Readonly<Record<string, Operation>> = {
         site.server.eraseAuthor(user, {
           rows: { tasks: ({ author }) => (author === user ? decision : 'keep') },
         }),
+        model.shownEditsOf(user),
       );
     },
   },
@@ -205,9 +206,16 @@ async function beginWrite(step: Step): Promise<void> {
 
 async function expectErased(
   site: Site,
-  work: Promise<{ readonly isErased: boolean }>,
+  work: Promise<{
+    readonly isErased: boolean;
+    readonly remaining?: readonly { readonly records: number }[];
+  }>,
+  shownEdits = 0,
 ): Promise<void> {
-  if (!(await site.world.result(work)).isErased) site.fail('isErased is false');
+  const { isErased, remaining = [] } = await site.world.result(work);
+  const left = remaining.reduce((sum, { records }) => sum + records, 0);
+  if (isErased !== (shownEdits === 0) || left !== shownEdits)
+    site.fail(`isErased is ${isErased}, and ${left} records remain instead of ${shownEdits}`);
 }
 
 function setOnline({ model, site }: Pair, user: string, isOnline: boolean): void {

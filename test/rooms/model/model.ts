@@ -191,6 +191,15 @@ export class Model {
       this.#forget(erase(room, user, keepsRows, ++this.#now));
   }
 
+  /** The number of others' events that the user has edited last. */
+  shownEditsOf(user: string): number {
+    return [...this.#data.rooms.values()].flatMap(({ events, edits, removed }) =>
+      [...events].filter(
+        ([id, { author }]) => author !== user && edits.get(id)?.author === user && !removed.has(id),
+      ),
+    ).length;
+  }
+
   deleteRoom(name: string): void {
     this.#forget(textsOf(this.room(name)));
     this.#data.rooms.set(name, emptyRoom(++this.#now));

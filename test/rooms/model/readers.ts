@@ -137,7 +137,15 @@ export const READERS: Readonly<Record<string, Reader>> = {
     for (const { name, browser, copy, isOnline } of pagesOf(reading)) {
       if (!isOnline) continue;
       const unread = browser.room(reading.room).unread(browser.topics.messages).getSnapshot();
-      yield { of: name, product: [`${unread}`], model: [`${unreadOf(copy, browser.page.user)}`] };
+      const { user } = browser.page;
+      // An erasure takes the marker. A page that still has access sets it again with its next request.
+      const lacksMarker =
+        copy.erasedAt.has(user) && unread === unreadOf({ ...copy, read: new Map() }, user);
+      yield {
+        of: name,
+        product: [`${unread}`],
+        model: [`${lacksMarker ? unread : unreadOf(copy, user)}`],
+      };
     }
   },
   async *preload({ model, site, room }) {

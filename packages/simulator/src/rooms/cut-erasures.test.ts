@@ -82,27 +82,26 @@ it('keeps what is written after another server has finished it, when the first t
   expect(await counts()).toEqual([1, 1]);
 });
 
-it('spares what is written before it is finished, and says what is left', async () => {
-  const { world, node, run, room, begin, counts } = await start(2);
-  await begin(room().delete());
-  node.kill();
-  await run(room().publish(tasks, { key: '0', value: { text: 'new' } }));
-  await run(room().publish(tasks, { key: 'other', value: { text: 'new' } }));
-  await run(room().publish(notes, { value: 'new' }));
-  await world.wait(65_000);
-  expect(await counts()).toEqual([2, 2]);
-  expect(JSON.stringify(world.trace.lastLines('s2'))).toContain('call delete() again');
-});
-
-it('does not erase what an author writes before the erasure is finished', async () => {
-  const { world, node, run, room, begin, counts } = await start(2);
-  await begin(node.server!.eraseAuthor('ann', { rows: { tasks: 'erase' } }));
-  node.kill();
-  await run(room().publish(notes, { value: 'new', author: 'ann' }));
-  await world.wait(65_000);
-  expect(await counts()).toEqual([5, 2]);
-  expect(JSON.stringify(world.trace.lastLines('s2'))).toContain('call eraseAuthor again');
-});
+it.each(['room', 'author'])(
+  'erases all that is older than the call, and spares what the %s has got since',
+  async (what) => {
+    const { world, node, run, room, begin, isInFiles } = await start(2);
+    await run(room().publish(notes, { value: 'private, and removed', author: 'ann' }));
+    await run(room().remove(notes, (await run(room().read(notes)))[1]!));
+    await begin(what === 'room' ? room().delete() : node.server!.eraseAuthor('ann'));
+    node.kill();
+    const fresh = (value: string) => ({ value, author: 'ann' });
+    await run(room().publish(tasks, { key: '0', ...fresh('new version') }));
+    await run(room().publish(tasks, { key: 'other', ...fresh('new row') }));
+    await run(room().publish(notes, fresh('new event')));
+    await world.wait(70_000);
+    const left = [...(await run(room().read(tasks))), ...(await run(room().read(notes)))];
+    const texts = ['new version', 'new row', 'new event'];
+    expect(left.map(({ value }) => value)).toEqual(texts);
+    expect([...texts, 'private'].filter((text) => isInFiles(text))).toEqual(texts);
+    expect(JSON.stringify(world.trace.lastLines('s2'))).toContain('erasure is finished');
+  },
+);
 
 it('finishes the erasure of an event', async () => {
   const { run, room, isInFiles, begin, restart, counts } = await start(1);

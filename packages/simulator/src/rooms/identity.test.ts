@@ -3,7 +3,7 @@ import { Producer, readTopic, topic, type ReadRecord } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { mutation } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
-import type { RoomWrite } from '@odradek/rooms/client';
+import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { backUp } from '../testing/backups.ts';
@@ -71,7 +71,7 @@ async function start(seed = 1, hiddenFields: readonly string[] = []) {
       const [chat, unread] = [watched(room.timeline(notes)), watched(room.unread(notes))];
       await world.wait(1000);
       return {
-        ...{ page, room, refusals, unread },
+        ...{ page, front, room, refusals, unread },
         shown: () => chat().messages.map((it) => it.value + (it.isPending ? '?' : '')),
         event: (value: string) => chat().messages.find((it) => it.value === value)!,
       };
@@ -95,7 +95,62 @@ async function start(seed = 1, hiddenFields: readonly string[] = []) {
   };
 }
 
+describe('the erasure of an author', () => {
+  it('takes the read markers of that user, except in spared topics', async () => {
+    const { world, open, onServer } = await start();
+    const users = [await open('ann'), await open('bob')];
+    await world.result(onServer().publish(notes, { value: 'news' }));
+    await world.wait(1000);
+    for (const { room } of users) room.unread(notes).markRead();
+    await world.wait(3000);
+    for (const { page } of users) page.crash();
+    const server = world.servers[0]!.server!;
+    await world.result(server.eraseAuthor('ann'));
+    await world.result(server.eraseAuthor('bob', { except: [notes] }));
+    expect([(await open('ann')).unread(), (await open('bob')).unread()]).toEqual([1, 0]);
+  });
+
+  it("takes the edits of others' events that nobody sees, and names those that are shown", async () => {
+    const { world, open, sent, texts, onServer } = await start();
+    const [ann, mod] = [await open('ann'), await open('mod')];
+    for (const value of ['one', 'two']) await sent(ann.room.publish(notes, { value }));
+    await sent(mod.room.edit(notes, mod.event('one'), 'private 1'));
+    await sent(mod.room.edit(notes, mod.event('private 1'), 'shown'));
+    await sent(mod.room.edit(notes, mod.event('two'), 'private 2'));
+    await sent(mod.room.remove(notes, mod.event('private 2')));
+    const erase = () => world.result(world.servers[0]!.server!.eraseAuthor('mod'));
+    const [event] = await world.result(onServer().read(notes));
+    const until = expect.stringContaining(`offset ${event!.offset} in ${ROOM}`);
+    expect(await erase()).toMatchObject({
+      isErased: false,
+      remaining: [{ topic: 'notes', records: 1, until }],
+    });
+    await world.wait(5000);
+    const files = [...world.brokers[0]!.disk.memory.files.values()];
+    expect(files.some((it) => Buffer.from(it.read(0, it.sizeBytes)).includes('private'))).toBe(
+      false,
+    );
+    expect([await texts(), (await open('bob')).shown()]).toEqual([['shown'], ['shown']]);
+    await world.result(onServer().remove(notes, event!));
+    expect(await erase()).toMatchObject({ isErased: true, records: 1 });
+  });
+});
+
 describe('after a restore', () => {
+  it('an edit that was refused because its event was not back yet can be resent', async () => {
+    const { world, open, sent, restore, comeBack, texts } = await start();
+    const [ann, mod] = [await open('ann'), await open('mod')];
+    const refused: RefusedWrite[] = [];
+    mod.front.onRefused((write) => refused.push(write));
+    await sent(ann.room.publish(notes, { value: 'one' }));
+    await restore();
+    await world.result(mod.room.edit(notes, mod.event('one'), 'edited'));
+    for (const user of [mod, ann]) await comeBack(user);
+    expect(mod.refusals).toEqual(['EventMissing']);
+    await sent(refused[0]!.resend());
+    expect(await texts()).toEqual(['new', 'edited']);
+  });
+
   it.each([
     ['0,1,2', 1],
     ['2,1,0', 1],

@@ -11,6 +11,7 @@ import { atPartition, atRoom, type InPartition } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { listFiles, listedFiles, unlistFiles } from './listed-files.ts';
 import { inSteps } from './steps.ts';
+import { endIn, type RoomDeletion } from './unfinished.ts';
 
 interface NamedFile {
   readonly room: string;
@@ -70,7 +71,11 @@ export async function eraseFilesOfRoom(
   services: Services,
   topics: readonly string[],
   room: string,
-  { sparesReferenced, isStillWanted }: Noted & { readonly sparesReferenced: boolean },
+  {
+    sparesReferenced,
+    isStillWanted,
+    ends = [],
+  }: Noted & { readonly sparesReferenced: boolean; readonly ends?: RoomDeletion['ends'] },
 ): Promise<boolean> {
   const ids = new Set<string>();
   const referenced = new Set<string>();
@@ -80,7 +85,7 @@ export async function eraseFilesOfRoom(
     await partition.whenSynced(() =>
       partition.ask(({ files, rooms }) =>
         files!.ofRoom(room, (_, entry) => {
-          const { deletedAt } = rooms.get(room);
+          const deletedAt = Math.max(rooms.get(room).deletedAt, endIn(ends, partition) - 1);
           if (firstOffsetOf(entry) <= deletedAt) ids.add(idInFileKey(entry.key));
           if (entry.lastOffset > deletedAt) referenced.add(idInFileKey(entry.key));
         }),

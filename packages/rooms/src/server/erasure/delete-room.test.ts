@@ -106,18 +106,19 @@ describe('a late deletion', () => {
     },
   );
 
-  it('spares a topic with a newer event, and first does the rest', async () => {
-    const { notes, cards, finish } = await start();
+  it('reports brokers that cannot erase around a newer event, and first does the rest', async () => {
+    const { logs, notes, cards, finish } = await start();
+    logs.features = [];
     notes.put();
     await expect(finish()).rejects.toThrow(Overtaken);
-    expect([notes.since(2), cards.since(4)]).toEqual([[], ['a deleted']]);
+    expect([notes.since(2), cards.since(4)]).toEqual([['a removed', 'a purged'], ['a deleted']]);
   });
 
   it('spares a newer row, and deletes the others one by one', async () => {
     const { cards, finish } = await start();
     cards.put({ key: 'k' });
-    await expect(finish()).rejects.toThrow('newer records in cards');
-    expect(cards.since(3)).toEqual(['a l=null']);
+    expect(await finish()).toEqual({ isErased: true });
+    expect(cards.since(3)).toEqual(['a l=null', 'a erased']);
   });
 });
 

@@ -5,7 +5,8 @@ import { listFilesOfRoom } from './listed-files.ts';
 import { lacksItsFiles, postpone } from './postponed-files.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
-import { erasesRows, requestErasure } from './files.ts';
+import { eraseOlder } from './single-records.ts';
+import { erasesEvents, erasesRows, requestErasure } from './files.ts';
 import { eraseGivenOfRoom } from './given-versions.ts';
 import { eraseErrors } from './stored-errors.ts';
 import {
@@ -41,7 +42,7 @@ export async function deleteRoom(
  * It can be repeated at any time, because it leaves alone each topic in which the room was deleted since it began.
  * The topics do not wait for each other, so a store that is being built delays only its own topic and the result.
  *
- * @param isLate - nobody waits for it any more. It then takes nothing that is newer, and rejects with `Overtaken` if there is any.
+ * @param isLate - nobody waits for it any more. It then takes nothing that is newer.
  */
 export async function finishDeletion(
   services: Services,
@@ -64,6 +65,7 @@ export async function finishDeletion(
     if (services.files) {
       const isErased = await eraseFilesOfRoom(services, topics, room, {
         sparesReferenced: true,
+        ends,
         isStillWanted: async () => !isLate || isBeingDeleted(services, room),
       });
       if (!isErased) await postpone(services, { type: 'room', room, sparesReferenced: true });
@@ -79,7 +81,7 @@ export async function finishDeletion(
     throw error;
   });
   const errors = await eraseErrors(services, (failure) => failure.room === room);
-  if ((await eraseGivenOfRoom(services, topics, room)) > 0)
+  if ((await eraseGivenOfRoom(services, topics, room, ends)) > 0)
     erased.push(await requestErasure(services.cluster, services.logs.state.partition.client.topic));
   const mayHaveResults = topics.some((topic) => services.logs.of(topic, room).partition.hasRows);
   if (errors > 0 || mayHaveResults) erased.push(await erasesRows(services.cluster));
@@ -130,13 +132,14 @@ export async function deleteIn(
 }
 
 async function markDeleted(
-  { serverWriter }: Services,
+  services: Services,
   log: RoomLog,
   room: string,
   since: number,
   isLate: boolean,
 ): Promise<void> {
   const { partition } = log;
+  const { serverWriter, cluster } = services;
   const isDeleted = (): Promise<boolean> =>
     partition.ask(({ rooms }) => rooms.get(room).deletedAt >= since);
   /** Whether a record that is newer than the deletion has this key. For the key of the mark, any record counts. */
@@ -164,8 +167,10 @@ async function markDeleted(
     await Promise.all(records.map(({ key }) => append(key || null, { value: null, headers: [] })));
   }
   await append('', { value: null, headers: [], mark: 'deleted' });
-  if (isLate && !(await isDeleted()))
+  if (!isLate || (await isDeleted())) return;
+  await eraseOlder(services, log, room, since);
+  if (!(await (partition.hasRows ? erasesRows : erasesEvents)(cluster)))
     throw new Overtaken(
-      `the room has newer records in ${partition.client.topic}: call delete() again to erase all`,
+      `the room has newer records in ${partition.client.topic}, and the brokers cannot erase single ones: call delete() again to erase all`,
     );
 }

@@ -15,7 +15,7 @@ import type { AuthoredRow, EraseOptions, RowErasure } from './api.ts';
 import { authorEraser } from './erase-author.ts';
 import { erasureMarks, requestErasure } from './files.ts';
 import { storeEraser } from './stores.ts';
-import { Overtaken, type ErasureOfAuthor } from './unfinished.ts';
+import type { ErasureOfAuthor } from './unfinished.ts';
 
 const cardsTopic = topic('cards', { keep: 'latest' });
 const notesTopic = topic('notes', { keep: 'forever' });
@@ -364,17 +364,16 @@ describe('an interrupted erasure', () => {
     expect([notes.since(1), cards.since(1)]).toEqual([given.written, []]);
   });
 
-  it.each<Record<string, number>>([{ 'notes/0': 1 }, { 'notes/0': 0, 'foreign/0': 0 }])(
-    'stops if the author has written in any partition since %j',
-    async (lastOffsets) => {
-      const { eraser, notes, logs } = await start();
-      notes.put();
-      notes.put();
-      logs.partition('foreign').put({ key: 'k' });
-      await expect(eraser.finish(noteOf(lastOffsets), async () => true)).rejects.toThrow(Overtaken);
-      expect(notes.nextOffset).toBe(2);
-    },
-  );
+  it('spares what the author has written since, in any partition', async () => {
+    const { eraser, notes, logs } = await start();
+    notes.put();
+    notes.put();
+    logs.partition('foreign').put({ key: 'k' });
+    await eraser.finish(noteOf({ 'notes/0': 0 }), async () => true);
+    expect(notes.since(2)).toEqual(['a removed', 'a purged']);
+    expect(notes.peek(({ events }) => events.valueAt('a', 1))).toBe(1);
+    expect(logs.partition('foreign').since(1)).toEqual([]);
+  });
 });
 
 it.each([

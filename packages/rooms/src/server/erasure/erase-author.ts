@@ -22,10 +22,12 @@ import {
 import {
   UNTIL_FILES_RUN,
   UNTIL_STORE_IS_OWN,
+  hasHadFiles,
   lacksItsFiles,
   ownedFilePostponer,
   type PostponeFilesOfOwner,
 } from './postponed-files.ts';
+import { eraseReadMarkers } from './read-markers.ts';
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
@@ -40,6 +42,7 @@ const OPTIONS: OptionTable<EraseOptions> = {
   dryRun: 'any',
   '*': 'refused',
 };
+const NAMED_EVENTS_MAX = 20;
 const DOUBTS = {
   sets: 'is part of a shared document',
   shared: 'was also written by others',
@@ -68,6 +71,7 @@ interface Plan extends Findings, InPartition {
   readonly done: Promise<ErasedPartition | undefined>;
 }
 
+type LastOffsets = ErasureOfAuthor['lastOffsets'];
 type Remaining = AuthorErasure['remaining'][number];
 
 /** Comes when everything is decided. It calls `carryOutAll`, unless the erasure is no longer wanted. */
@@ -103,9 +107,14 @@ export function authorEraser(
       return record && { owner: ownerOf(record), key: record.key };
     }),
   };
-  const run = (author: string, options: EraseOptions, begin: Begin): Promise<AuthorErasure> => {
+  const run = (
+    author: string,
+    options: EraseOptions,
+    begin: Begin,
+    upTo?: LastOffsets,
+  ): Promise<AuthorErasure> => {
     const plans: Plan[] = [];
-    return eraseAuthor(parts, plans, author, options, begin).finally(() => {
+    return eraseAuthor(parts, plans, author, options, begin, upTo).finally(() => {
       for (const plan of plans) plan.decide(false);
     });
   };
@@ -115,12 +124,14 @@ export function authorEraser(
     async finish({ author, except, rows, lastOffsets }, isStillWanted) {
       if (rows === undefined)
         throw new Error('a function decides about its rows: call eraseAuthor again');
-      return run(author, { except, rows }, async (now, carryOutAll) => {
+      const begin: Begin = async (now, carryOutAll) => {
         if (!(await isStillWanted())) return { isErased: false, records: 0, remaining: [] };
+        // Only a peer of an earlier release plans to erase newer records.
         if (Object.entries(now.lastOffsets).some(([at, last]) => last > (lastOffsets[at] ?? -1)))
           throw new Overtaken('the author has written since: call eraseAuthor again to erase all');
         return carryOutAll();
-      });
+      };
+      return run(author, { except, rows }, begin, lastOffsets);
     },
   };
 }
@@ -131,6 +142,7 @@ async function eraseAuthor(
   author: string,
   options: EraseOptions,
   begin: Begin,
+  upTo: LastOffsets | undefined,
 ): Promise<AuthorErasure> {
   const { services } = parts;
   if (typeof author !== 'string' || author === '')
@@ -139,7 +151,7 @@ async function eraseAuthor(
   const { spared, policies } = checkedOptions(services, topics, options);
   const chosen = topics.filter((topic) => !spared.includes(topic));
   for (const place of chosen.flatMap((topic) => services.logs.allPartitionsOf(topic)))
-    plans.push(await planOf(parts, place, author, policies));
+    plans.push(await planOf(parts, place, author, policies, upTo));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
   if (options.dryRun) {
@@ -173,19 +185,27 @@ async function eraseEverywhere(
   if (await lacksItsFiles(services)) await parts.listFiles(author);
 
   const remaining: Remaining[] = [];
-  for (const topic of chosen) remaining.push(...(await carryOut(parts, topic, plans)));
+  for (const topic of chosen)
+    remaining.push(...(await carryOut(parts, topic, plans)), ...shownEdits(topic, plans));
   const errors = await eraseErrors(
     services,
     (failure) =>
       !spared.includes(topicOfFailure(failure)) && mayQuote(parts, plans, author, failure),
   );
   const erasedRows = new Map(chosen.map((topic) => [topic, erasedRowsOf(plans, topic)]));
-  const inState = errors + (await eraseGivenOfAuthor(services, author, erasedRows));
+  const overtaken = plans.filter(({ newerAt }) => newerAt !== undefined);
+  const isNewer = (topic: string, room: string, offset: number): boolean =>
+    overtaken.some(
+      (it) => it.topic === topic && offset >= it.newerAt! && services.logs.isInPartition(room, it),
+    );
+  const given = await eraseGivenOfAuthor(services, author, erasedRows, isNewer);
+  const inState = errors + given + (await eraseReadMarkers(services, author, chosen));
   const { topic } = services.logs.state.partition.client;
   const until = inState > 0 ? await eraseFromFiles(services.cluster, topic, true) : undefined;
   if (until !== undefined) remaining.push({ topic, records: inState, until });
   const tables = [...policies.keys()].filter((name) => policies.get(name) !== 'erase');
-  const kept = { topics: spared, tables };
+  // Newer records keep their files.
+  const kept = { topics: [...spared, ...overtaken.map((it) => it.topic)], tables };
   if (await lacksItsFiles(services)) {
     await parts.postponeFiles(author, kept);
     remaining.push({ topic: '(files)', records: 0, until: UNTIL_FILES_RUN });
@@ -201,7 +221,19 @@ async function eraseEverywhere(
   if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
   await parts.eraseStores({ except: spared });
+  if (overtaken.length > 0 && (await hasHadFiles(services)))
+    throw new Overtaken(
+      'the author has written since, so files that are in use stay: call eraseAuthor again to erase all',
+    );
   return remaining;
+}
+
+function shownEdits(topic: string, plans: readonly Plan[]): Remaining[] {
+  const events = plans.flatMap((plan) => (plan.topic === topic && plan.edited) || []);
+  if (events.length === 0) return [];
+  const names = events.slice(0, NAMED_EVENTS_MAX).map((it) => `offset ${it.offset} in ${it.room}`);
+  const until = `you erase the events of others that the user has edited last: ${names.join(', ')}`;
+  return [{ topic, records: events.length, until }];
 }
 
 function erasedRowsOf(plans: readonly Plan[], topic: string): ErasedRows {
@@ -270,6 +302,7 @@ function planOf(
   place: InPartition,
   author: string,
   policies: ReadonlyMap<string, RowPolicy>,
+  upTo: LastOffsets | undefined,
 ): Promise<Plan> {
   let decide: Plan['decide'];
   const decided = new Promise<boolean>((resolve) => (decide = resolve));
@@ -277,6 +310,7 @@ function planOf(
     const done = erase({
       ...place,
       author,
+      upTo: upTo && (upTo[`${place.topic}/${place.partition}`] ?? -1),
       policies: new Map(
         Array.from(policies, ([name, it]) => [name, typeof it === 'function' ? 'judge' : it]),
       ),
@@ -314,7 +348,9 @@ async function carryOut(
   topic: string,
   all: readonly Plan[],
 ): Promise<Remaining[]> {
-  const plans = all.filter((plan) => plan.topic === topic && plan.keys.size > 0);
+  const plans = all.filter(
+    (plan) => plan.topic === topic && (plan.keys.size > 0 || plan.hasSingles),
+  );
   if (plans.length === 0) return [];
   let [records, needsRows, isSettled] = [0, false, true];
   for (const plan of plans) {
@@ -324,7 +360,12 @@ async function carryOut(
     needsRows ||= plan.hasResults || erased.hasPurgedRows;
     isSettled &&= erased.isSettled;
   }
-  const until = await eraseFromFiles(cluster, topic, needsRows);
+  const until = await eraseFromFiles(
+    cluster,
+    topic,
+    needsRows,
+    plans.some((it) => it.hasSingles),
+  );
   if (!isSettled)
     return [{ topic, records, until: 'you erase again, because others have just changed a row' }];
   return until === undefined ? [] : [{ topic, records, until }];

@@ -101,7 +101,7 @@ async function removedEvent(
 }
 
 /** It includes the edits that an earlier call has erased, perhaps not on all replicas. */
-async function editsOf(
+export async function editsOf(
   partition: FollowedPartition,
   { room, offset, writer, sequence }: LogRecord,
 ): Promise<{ readonly offsets: ReadonlySet<number>; readonly marks: readonly Accepted[] }> {

@@ -38,9 +38,11 @@ export async function eraseFromFiles(
   cluster: Cluster,
   topic: string,
   needsRows: boolean,
+  needsEvents = false,
 ): Promise<string | undefined> {
+  const feature = needsRows ? ROWS_FEATURE : AUTHORS_FEATURE;
   if (await requestErasure(cluster, topic))
-    return (await featureLevel(cluster, needsRows ? ROWS_FEATURE : AUTHORS_FEATURE)) > 0
+    return (await featureLevel(cluster, needsEvents ? EVENTS_FEATURE : feature)) > 0
       ? undefined
       : 'all brokers are upgraded, and you erase again';
   const { isCompacted, keptMs } = await storedTopic(cluster, new Admin(cluster), topic);

@@ -15,6 +15,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { NOBODY, erasureMarks } from './files.ts';
 import { inSteps, visitAt } from './steps.ts';
+import { endIn, type RoomDeletion } from './unfinished.ts';
 import { visitUnlisted } from './unlisted.ts';
 
 /** With `lose` an entry without content stays, by which the handler learns that there was a version. */
@@ -64,6 +65,7 @@ export async function eraseGivenOfRoom(
   services: Services,
   topics: readonly string[],
   room: string,
+  ends: RoomDeletion['ends'] = [],
 ): Promise<number> {
   const { logs } = services;
   const state = logs.state.partition;
@@ -78,7 +80,8 @@ export async function eraseGivenOfRoom(
       services,
       givenRoomOf(shelf, room),
       'drop',
-      ({ topicId, offset }) => topicId !== partition.topicId || offset < deletedAt,
+      ({ topicId, offset }) =>
+        topicId !== partition.topicId || offset < Math.max(deletedAt, endIn(ends, partition)),
     );
   }
   return count;
@@ -92,6 +95,7 @@ export async function eraseGivenOfAuthor(
   services: Services,
   author: string,
   topics: ReadonlyMap<string, ErasedRows>,
+  isNewer: (topic: string, room: string, offset: number) => boolean,
 ): Promise<number> {
   const state = services.logs.state.partition;
   const all = await state.whenSynced(() => shelvesIn(state));
@@ -118,7 +122,9 @@ export async function eraseGivenOfAuthor(
         services,
         prefix + room,
         'lose',
-        ({ key }, writer) => writer === author || rows.get(room)?.has(key) === true,
+        ({ key, offset }, writer) =>
+          (writer === author && !isNewer(topicOfShelf(shelf), room, offset)) ||
+          rows.get(room)?.has(key) === true,
       );
   }
   return count;

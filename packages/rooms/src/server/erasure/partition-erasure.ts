@@ -4,7 +4,8 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { erasureMarks } from './files.ts';
 import { RowPlan, type Policies } from './row-plan.ts';
-import { inSteps } from './steps.ts';
+import { eraseSingle } from './single-records.ts';
+import { inSteps, visitAt } from './steps.ts';
 import { surveyOf, type Survey } from './survey.ts';
 
 const SMALL_WRITES_PER_STEP = 500;
@@ -13,10 +14,16 @@ export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasRe
   readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
   /** For each room with records of the author, the keys of all rows that the author has written. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
+  /** A peer of an earlier release leaves out these three. */
+  readonly newerAt?: Survey['newerAt'];
+  readonly edited?: Survey['edited'];
+  readonly hasSingles?: boolean;
 }
 
 export interface PartitionErasure extends InPartition, Policies {
   readonly author: string;
+  /** As in `surveyOf`. A peer of an earlier release ignores it. */
+  readonly upTo?: number | undefined;
   /** Nothing is changed unless it resolves with true. */
   readonly approve: (findings: Findings) => Promise<boolean>;
 }
@@ -36,6 +43,9 @@ export async function erasePartition(
     records: survey.records,
     lastOffset: survey.lastOffset,
     hasResults: survey.hasResults,
+    newerAt: survey.newerAt,
+    edited: survey.edited,
+    hasSingles: survey.singles.size > 0,
     rows: rows.map(({ row, action }) => ({ row, action })),
     keys: new Map(Array.from(survey.rooms, ([room, { keys }]) => [room, keys])),
   });
@@ -47,7 +57,7 @@ async function planOf(
   log: RoomLog,
   request: PartitionErasure,
 ): Promise<{ readonly survey: Survey; readonly rows: readonly RowPlan[] }> {
-  const survey = await surveyOf(services, log, request.author);
+  const survey = await surveyOf(services, log, request.author, request.upTo);
   const rows: RowPlan[] = [];
   for (const [room, found] of survey.rooms)
     for (const key of found.rows.keys())
@@ -57,10 +67,14 @@ async function planOf(
 }
 
 async function carryOut(
-  { serverWriter }: Services,
-  { log, author, end, rooms }: Survey,
+  services: Services,
+  { log, author, end, rooms, singles, newerAt }: Survey,
   rows: readonly RowPlan[],
 ): Promise<ErasedPartition> {
+  await visitAt(log.partition, singles, (record) => eraseSingle(services, log, record));
+  // Among events, a mark hides all of its author's, also the newer ones.
+  if (newerAt !== undefined && !log.partition.hasRows)
+    return { isSettled: true, hasPurgedRows: false };
   // Their marks would take the evidence by which the next call finds the row.
   const unsettledRooms = new Set<string>();
   const step = rows.every(({ action }) => action === 'erase') ? SMALL_WRITES_PER_STEP : undefined;
@@ -70,13 +84,13 @@ async function carryOut(
     step,
   );
   // A later row has no tombstone, so it has to stay in the files.
-  const before = log.partition.hasRows ? end : undefined;
+  const before = log.partition.hasRows ? (newerAt ?? end) : undefined;
   const settled = [...rooms].filter(([room]) => !unsettledRooms.has(room));
   await inSteps(
     settled,
     async ([room, { purged }]) => {
       for (const mark of erasureMarks(before, purged))
-        await serverWriter.append(log, { room, key: null, author }, mark);
+        await services.serverWriter.append(log, { room, key: null, author }, mark);
     },
     SMALL_WRITES_PER_STEP,
   );

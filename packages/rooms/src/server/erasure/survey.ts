@@ -2,7 +2,7 @@
 import { Admin } from '@odradek/client';
 import type { App } from '../../app/rules.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
-import { erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import { changeIn, erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
@@ -48,19 +48,27 @@ export interface Survey {
   lastOffset: number;
   /** Whether a record without a value has a result. */
   hasResults: boolean;
+  /** Of the author's first value behind `upTo`. From there on the author's records stay. */
+  newerAt: number | undefined;
+  /** The offsets of the events and edits that no mark of the author can take. */
+  readonly singles: Set<number>;
+  /** The events of others whose present text is an edit by the author. To undo it could bring back what a moderator has cut. */
+  readonly edited: { readonly room: string; readonly offset: number }[];
 }
 
 const hasResult = ({ group }: LogRecord): boolean => Boolean(group?.result?.trim());
 
+/** @param upTo - the `lastOffset` of the interrupted erasure that is being finished */
 export async function surveyOf(
   { app, logs }: Services,
   log: RoomLog,
   author: string,
+  upTo: number = Infinity,
 ): Promise<Survey> {
   const { partition } = log;
   await partition.sync();
   const rooms = new Map<string, RoomSurvey>();
-  const survey = {
+  const survey: Survey = {
     log,
     author,
     end: partition.nextOffset,
@@ -68,6 +76,9 @@ export async function surveyOf(
     records: 0,
     lastOffset: -1,
     hasResults: false,
+    newerAt: undefined,
+    singles: new Set(),
+    edited: [],
   };
   const offsets = new Set<number>();
   await partition.ask(({ history }) =>
@@ -78,9 +89,14 @@ export async function surveyOf(
     // No server would see a write to a room in another partition than its own.
     if (logs.isInPartition(record.room, partition.client)) offsets.add(record.offset);
   });
+  const older: number[] = [];
   await visitAt(partition, offsets, (record) => {
     const { room, key, value, mark } = record;
-    if (ownerOf(record) !== author) return;
+    if (ownerOf(record) !== author)
+      return record.author === author ? addEdit(survey, record) : undefined;
+    if (value !== null && record.offset > upTo) survey.newerAt ??= record.offset;
+    if (survey.newerAt !== undefined) return;
+    if (value !== null && upTo < Infinity) older.push(record.offset);
     if (value !== null) survey.lastOffset = Math.max(survey.lastOffset, record.offset);
     if (value !== null) survey.records++;
     else if (hasResult(record)) survey.hasResults = true;
@@ -92,7 +108,27 @@ export async function surveyOf(
     if (mark === 'erased') for (const row of erasedRows(record)) purged.set(...row);
   });
   if ([...rooms.values()].some(({ keys }) => keys.size > 0)) await addHistories(app, survey);
+  const { newerAt } = survey;
+  if (newerAt === undefined) return survey;
+  if (!partition.hasRows) for (const offset of older) survey.singles.add(offset);
+  for (const { rows } of rooms.values())
+    for (const [key, { authors }] of rows) if (authors.get(author)! >= newerAt) rows.delete(key);
   return survey;
+}
+
+/** Takes a record that the author has written, and that belongs to somebody else. */
+async function addEdit(survey: Survey, record: LogRecord): Promise<void> {
+  const change = changeIn(record);
+  if (change?.type !== 'edited') return;
+  const { room, offset } = record;
+  const shownAt = await survey.log.partition.ask(({ events }) =>
+    events.valueAt(room, change.offset),
+  );
+  if (shownAt === offset) survey.edited.push({ room, offset: change.offset });
+  else {
+    survey.singles.add(offset);
+    survey.records++;
+  }
 }
 
 async function addHistories(

@@ -26,6 +26,12 @@ export interface RoomDeletion {
   readonly ends: readonly { topic: string; topicId: string; offset: number }[];
 }
 
+/** A deletion that is finished behind newer records leaves no mark, so only this tells which records it takes. */
+export const endIn = (
+  ends: RoomDeletion['ends'],
+  { topicId }: { readonly topicId: string },
+): number => ends.find((it) => it.topicId === topicId)?.offset ?? 0;
+
 export interface EventErasure {
   readonly type: 'event';
   readonly topic: string;

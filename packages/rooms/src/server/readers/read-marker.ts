@@ -16,6 +16,9 @@ const OFFSETS_PER_READ = 500;
 /** Lost events return with their authors' browsers. To count by time takes reads of the log, so it has to end. */
 const RETURN_MS = 7 * 24 * 3600 * 1000;
 
+export const markerKeyOf = (topic: string, user: string, field: keyof Position): string =>
+  `${topic}${field === 'offset' ? '' : '@'}|${user}`;
+
 export class ReadMarker {
   readonly #services: Services;
   readonly #partition: FollowedPartition;
@@ -95,6 +98,6 @@ export class ReadMarker {
   }
 
   #keyOf(field: keyof Position): string {
-    return `${this.#partition.client.topic}${field === 'offset' ? '' : '@'}|${this.#user}`;
+    return markerKeyOf(this.#partition.client.topic, this.#user, field);
   }
 }
