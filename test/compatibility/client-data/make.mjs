@@ -57,6 +57,31 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** An empty server has taken the app's place. Each of the two has accepted one write. */
+  async 'former-app'(stage) {
+    const { product } = stage;
+    const { front, session, dumps, room, options } = await startClient(stage);
+    await (await room.publish('notes', { value: 'former' })).settled();
+    await Promise.all([front.close(), session.close(), pause(2000)]);
+    const empty = await product.startBroker({ app: product.appOf(product.rooms), port: 0 });
+    const site = createServer();
+    empty.attach(site);
+    await once(site.listen(0, '127.0.0.1'), 'listening');
+    const dial = product.dialerOfRooms(
+      `ws://127.0.0.1:${site.address().port}/bus`,
+      options,
+      'websocket',
+    );
+    const tab = new product.RoomFront({ ...options, onError() {} });
+    const next = await product.RoomSession.open({ ...options, dial });
+    product.linkDirectly(tab, next);
+    await (await tab.room('shop').publish('notes', { value: 'between' })).settled();
+    await Promise.all([tab.close(), next.close()]);
+    await empty.stop();
+    site.close();
+    return { tables: dumps.at(-1) };
+  },
+
   /** A storage that `?x=2` has borrowed offline, with a write from then. */
   async borrowed(stage) {
     const { claimStorage, ADDRESS } = stage.product;
