@@ -184,6 +184,22 @@ describe('after a restore', () => {
     },
   );
 
+  it('an edit that has waited for its event is erased with its writer', async () => {
+    const { world, open, sent, restore, comeBack, texts } = await start(1, ['reviews']);
+    const [ann, mod] = [await open('ann'), await open('mod')];
+    await sent(ann.room.publish(notes, { value: 'one' }));
+    await sent(mod.room.edit(notes, mod.event('one'), 'private'));
+    await restore();
+    for (const user of [mod, ann]) await comeBack(user);
+    const other = await open('mod 2');
+    await sent(other.room.edit(notes, other.event('private'), 'two'));
+    const erasure = await world.result(world.servers[0]!.server!.eraseAuthor('mod'));
+    expect([erasure, await texts()]).toMatchObject([
+      { isErased: true, records: 2 },
+      ['new', 'two'],
+    ]);
+  });
+
   it('the lost writes of an author who was erased since stay away', async () => {
     const { world, open, sent, restore, comeBack, texts } = await start();
     const ann = await open('ann');
