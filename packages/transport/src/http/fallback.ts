@@ -26,7 +26,7 @@ export function transportOf(given: unknown): TransportChoice {
 export interface Dialer {
   (): Promise<Connection>;
   /** Makes the next connection use HTTP. Undefined if the app has chosen a transport. */
-  readonly fallBack: (() => void) | undefined;
+  readonly fallBack?: (() => void) | undefined;
 }
 
 export function dialerWithFallback(url: string, options: FallbackOptions): Dialer {
