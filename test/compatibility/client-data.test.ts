@@ -47,10 +47,11 @@ async function start(name: string, app = appOf(product)) {
     storage: MemoryStorage,
     direct = dial,
     more: Partial<SessionOptions> = {},
+    onError = (error: unknown): void => expect.fail(String(error)),
   ) {
     const frames: string[] = [];
     const options = { clock, random: createNodeRandom(), storage, dial: direct };
-    const front = new RoomFront({ ...options, onError: (error) => expect.fail(String(error)) });
+    const front = new RoomFront({ ...options, onError });
     const observe = observerOf(debugLog({ write: (line) => frames.push(line) }), front);
     const session = await RoomSession.open({ ...options, ...more, observe });
     onTestFinished(async () => void (await Promise.all([front.close(), session.close()])));
@@ -79,6 +80,20 @@ it('a storage knows its address and its app, and the app its age', async () => {
   await front.flush();
   expect(await shop.read('notes')).toMatchObject([{ value: 'unsent' }]);
   expect(frames()).toMatch(/ageMs=-?\d/);
+});
+
+it('a storage has the kept writes of the app that an empty server has replaced', async () => {
+  const { data, dial, connect } = await start('former-app-fedae7d2');
+  const storage = await storageWith(data.tables);
+  const errors: unknown[] = [];
+  const { front } = await connect(storage, dial, {}, (error) => void errors.push(error));
+  const refused: unknown[] = [];
+  front.onRefused((write) => refused.push(write));
+  await expect.poll(() => refused).toMatchObject([{ errorName: 'OtherApp', value: 'between' }]);
+  await expect
+    .poll(() => storage.transact('read', (all) => all.list('kept')))
+    .toMatchObject([{ receipt: [1, 0, expect.any(Number)] }]);
+  expect(errors).toMatchObject([{ errorName: 'OtherApp' }]);
 });
 
 it('a storage knows the URL parameters that are in doubt', async () => {
