@@ -7,7 +7,7 @@ export interface AuthoredRow {
   readonly topic: string;
   readonly room: string;
   readonly key: string;
-  /** Undefined if this version of the app cannot read it. */
+  /** Undefined if it fits no schema of this app. If the row has a newer version, reading this makes `eraseAuthor` reject. */
   readonly value: unknown;
   /** Who has written it last. */
   readonly author: string | null;

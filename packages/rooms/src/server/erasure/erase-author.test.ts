@@ -211,6 +211,16 @@ describe('a row', () => {
 });
 
 describe("the app's function", () => {
+  it('cannot decide by the value of a newer version, and nothing is changed', async () => {
+    const { erase, logs, begun } = await start();
+    logs.partition('lots').put({ key: 'k', value: '{"price":3}', headers: withVersion([], 3) });
+    const plain = async (row: AuthoredRow): Promise<RowErasure> => (row.value ? 'erase' : 'keep');
+    const catching = (row: AuthoredRow) => plain(row).catch(() => 'keep' as const);
+    for (const lots of [plain, catching])
+      await expect(erase({ rows: { lots } })).rejects.toThrow('erase with that version');
+    expect(begun).toEqual([]);
+  });
+
   it('gets the value in the present version, or none if it cannot be read', async () => {
     const { erase, logs } = await start();
     const lots = logs.partition('lots');
@@ -220,8 +230,8 @@ describe("the app's function", () => {
     lots.put({ key: 'unfit', value: '{"price":"x"}', headers: withVersion([], 2) });
     lots.put({ key: 'broken', value: '{', headers: withVersion([], 2) });
     const seen: Record<string, unknown> = {};
-    const replace = ({ key, value }: AuthoredRow): RowErasure => {
-      seen[key] = value;
+    const replace = (row: AuthoredRow): RowErasure => {
+      if (row.key !== 'newer') seen[row.key] = row.value;
       return { value: { price: 0 } };
     };
     logs.fakes.clock.advance(10);

@@ -34,7 +34,21 @@ export async function judgeRow(
   // As in a mutation, what the function passes back unchanged is not converted again.
   const codec = topic && new RowCodec(topic.value);
   const old = topic && record && (await valueOf(topic, codec!, key, record));
-  const answer = await (async () => policy({ ...row, value: old }))().catch(rethrowAppError);
+  const isNewer = topic && record && versionOf(record) > (topic.version ?? 1);
+  let refusal: Error | undefined;
+  const given: AuthoredRow = { ...row, value: old };
+  // A function that goes only by authors and keys can decide about such a row, too.
+  if (isNewer)
+    Object.defineProperty(given, 'value', {
+      get() {
+        refusal = new Error(
+          `eraseAuthor: a newer version of the app has written ${JSON.stringify(row.key)} of ${row.topic} in ${row.room}, so its value cannot be read: erase with that version`,
+        );
+        throw refusal;
+      },
+    });
+  const answer = await (async () => policy(given))().catch(rethrowAppError);
+  if (refusal) throw refusal;
   if (answer === 'erase' || answer === 'keep') return answer;
   if (answer?.value === undefined || answer.value === null || topic === undefined)
     throw new RangeError(
