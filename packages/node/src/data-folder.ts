@@ -1,4 +1,6 @@
 /** Opens the data folder of a broker in Node. */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { parseVoters, type BrokerConfig } from '@odradek/broker';
 import type { BufferPool, Clock, Random, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
@@ -54,6 +56,12 @@ export async function openStorage(
       openVolume?.(directory, journal) ??
       openNodeVolume({ directory, buffers, journal, snapshotWarning }),
   );
+  // With `openVolume` there may be no such folder.
+  for (const name of await readdir(directory).catch(() => []))
+    if (name.startsWith('~replaced-'))
+      warn(
+        `${join(directory, name)} has the data from before a restore, which no erasure reaches: delete it when you no longer need it`,
+      );
   return { volume, failed, reserve };
 }
 

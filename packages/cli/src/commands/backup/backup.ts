@@ -63,7 +63,7 @@ export const restore = (world: World, folder: string, options: RestoreOptions): 
     if (replacedFolder !== undefined)
       await printMessage(
         world,
-        `the earlier files are in ${replacedFolder}: delete that folder when you no longer need them`,
+        `the earlier files are in ${replacedFolder}: no erasure reaches them, so delete that folder when you no longer need them`,
       );
     return EXIT_OK;
   });
