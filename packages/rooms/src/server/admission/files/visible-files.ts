@@ -11,6 +11,7 @@ import { firstReferrer } from '../../log/file-records.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { ReferrerCache } from '../../log/referrer-cache.ts';
 import type { Services } from '../../services.ts';
+import { isNewer } from '../gate.ts';
 import { viewOf, type View } from '../views.ts';
 
 /** To read so many small rows takes about as long as a small write or request. */
@@ -112,15 +113,23 @@ export class FileSearch {
     const shown = view ? view(record) : record;
     if (shown === undefined) return undefined;
     if (!liftedValues.has(shown)) liftedValues.set(shown, liftedValue(table, shown));
-    const value = liftedValues.get(shown);
+    // Only a newer version knows its fields. It has refused references in undeclared ones, unless a database wrote them.
+    const isVouchedFor =
+      isNewer(table, shown) && declaresFiles(table) && !this.#mayBeOfDatabase(shown);
+    const value = isVouchedFor ? shown.value : liftedValues.get(shown);
     for (const { file, key, path } of referencesIn(value, idInFileKey(this.#question.key))) {
       if (key !== this.#question.key) continue;
-      if (table.files?.includes(path))
+      if (isVouchedFor || table.files?.includes(path))
         return { file, topic, rowKey: table.keep === 'latest' ? record.key! : undefined };
       const message = 'a reference gives no access to its file, because `files` lacks its field';
       warnings.warn(message, { topic: table.name, field: path.slice(0, 200) }, table.name);
     }
     return undefined;
+  }
+
+  #mayBeOfDatabase({ group, writer }: LogRecord): boolean {
+    if (group?.table !== undefined || group?.source !== undefined) return true;
+    return this.#services.followedRows.mayExist && (group !== undefined || writer === undefined);
   }
 
   #viewOf(table: AnyTopic): View | undefined {
