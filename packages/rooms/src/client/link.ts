@@ -290,6 +290,8 @@ export type ToFront =
       readonly topics?: readonly string[];
       /** As in `Head`. */
       readonly patterns?: string | undefined;
+      /** As in `welcome`. It comes together with `topics`. */
+      readonly versions?: Readonly<Record<string, number>> | undefined;
       /** The `credentials` of the session's tab fail or hang. */
       readonly lacksToken?: boolean;
     }

@@ -253,6 +253,8 @@ export type FromServer =
       highMs?: number | undefined;
       /** All topics of the app. */
       topics?: readonly string[];
+      /** The versions of the topics and tables whose newer rows this server would leave out, because of a view or an index. */
+      versions?: Readonly<Record<string, number>> | undefined;
       /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */
       patterns?: Readonly<Record<string, readonly string[]>> | undefined;
     }

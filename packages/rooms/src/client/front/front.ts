@@ -41,6 +41,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
     ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
   };
   #patterns: string | undefined;
+  #versions: Readonly<Record<string, number>> | undefined;
+  #hasReportedAhead = false;
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have the empty name. */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -93,6 +95,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
       served: (name) => {
         if (this.#outdated.delete(name)) this.#changed();
       },
+      isAhead: (topic) =>
+        [topic, ...(topic.tables?.values() ?? [])].some(
+          ({ name, version = 1 }) => version > (this.#versions?.[name] ?? version),
+        ),
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };
@@ -186,6 +192,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
         this.#context.wants.greet(message.version ?? 1);
         this.#patterns = message.patterns ?? this.#patterns;
         this.topics = message.topics ?? this.topics;
+        if (message.topics) this.#versions = message.versions;
+        for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
         return this.#changed();
       case 'writes':
@@ -210,7 +218,18 @@ export class RoomFront implements Store<RoomsSnapshot> {
       return this.#plainTopics.get(topic)!;
     }
     if (!topic.isRaw) this.#describedTopics.set(topic.name, topic);
+    this.#reportIfAhead(topic);
     return topic;
+  }
+
+  #reportIfAhead(topic: AnyTopic): void {
+    if (this.#hasReportedAhead || !this.#context.isAhead(topic)) return;
+    this.#hasReportedAhead = true;
+    const reason = `the server has an older version of ${topic.name}: rows may be missing`;
+    // A component may be rendering.
+    void Promise.resolve(new RoomError({ errorName: 'ServerOutdated', reason })).then(
+      this.#context.report,
+    );
   }
 
   #changed(): void {

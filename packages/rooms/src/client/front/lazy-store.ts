@@ -1,3 +1,4 @@
+import type { AnyTopic } from '../../app/rules.ts';
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
@@ -28,6 +29,8 @@ export interface RoomContext {
   outdated(reason: string, lacking?: string): void;
   /** The server has answered from this table or index, so a deploy has brought it if it was lacking. */
   served(name: string): void;
+  /** Whether the last server had an older version of this topic or of one of its tables, and so may leave out rows. */
+  isAhead(topic: AnyTopic): boolean;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;

@@ -291,6 +291,7 @@ export class RoomSession {
       status: { ...status, user, storageProblem },
       version: LINK_VERSION,
       topics: welcome?.topics,
+      versions: welcome?.versions,
       patterns: this.#patterns,
       lacksToken,
     };

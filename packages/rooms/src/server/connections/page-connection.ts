@@ -59,9 +59,19 @@ export function welcomeEndOf({ app, pageLimits }: Services): string {
     takesEarly: true,
     takesCopies: app.hasFiles || undefined,
     topics: [...app.topics.keys()],
+    versions: versionsOf(app),
     patterns: app.mutatedTopics?.size ? app.viewed : undefined,
   };
   return `,${JSON.stringify(common).slice(1)}`;
+}
+
+/** It depends on no row, so it tells nothing about hidden ones. */
+function versionsOf({ topics, tables, viewed = {} }: Services['app']): Welcome['versions'] {
+  const withView = Object.values(viewed).flat();
+  const versions = [...topics.values(), ...(tables?.values() ?? [])]
+    .filter(({ name, indexes = {} }) => withView.includes(name) || Object.keys(indexes).length > 0)
+    .map(({ name, version = 1 }) => [name, version] as const);
+  return versions.length > 0 ? Object.fromEntries(versions) : undefined;
 }
 
 /** The server's list of its pages. */

@@ -81,6 +81,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   #releaseRows: (() => void) | undefined;
   /** The rows of the tab from which `shown` has come while nobody has subscribed. */
   #previewed: unknown;
+  /** Whether its answer may be from a server that cannot read the rows of this page's version. */
+  #isAhead = false;
   readonly #status: Room;
   /** Without fields it is the name of the table. */
   readonly #indexName: string;
@@ -121,6 +123,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
     if (error instanceof RoomError && error.errorName === 'PageOutdated')
       this.room.outdated(error.reason, this.#indexName);
     else if (rank === Infinity) this.room.served(this.#indexName);
+    this.#checkVersions(rank === Infinity);
     const isAnswered = completeAtMs !== undefined;
     // A restore may have undone what it has shown, and no later answer need ever reach that offset.
     if (rank === Infinity && answers.floors.restoredAt !== undefined && !this.beginning)
@@ -143,9 +146,17 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       progress,
       completeAtMs: this.largestAnswer()?.loading.completeAtMs,
       ...content,
+      ...(this.#isAhead && 'isComplete' in content && { isComplete: false }),
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();
+  }
+
+  /** All tables of the topic count, because an answer can depend on parents and related rows. */
+  #checkVersions(isLive: boolean): void {
+    const isAhead = (this.#isAhead && !isLive) || this.room.isAhead(this.held.described);
+    if (isAhead !== this.#isAhead) this.composedFor = null;
+    this.#isAhead = isAhead;
   }
 
   /** The first rows that it shows have the pending calls on top, although those may have to search the device for other rows. */
