@@ -7,6 +7,11 @@ import type { Tallies } from './delivery.ts';
 import { Reconciler } from './reconciler.ts';
 
 const REPORT_MS = 10_000;
+/** The reasons that `odradek.collect` and a delivery give. After a mere restart, the rooms still equal their tables. */
+const MAY_BE_RESTORED = new Set([
+  'Postgres was restarted or restored',
+  'the log was ahead of Postgres',
+]);
 
 interface OfTopic {
   readonly reconciler: Reconciler;
@@ -60,18 +65,23 @@ export class Reconciliations {
           cursors.updating(changes.join(), isUnchanged),
         ),
     );
-    this.#log(ofTopic, progress.report, cursor.reason);
+    this.#log(ofTopic, progress.report, cursor);
   }
 
-  #log(ofTopic: OfTopic, report: Reconciliation, reason: string): void {
+  #log(ofTopic: OfTopic, report: Reconciliation, { reason, generation }: Cursor): void {
     const { logger, clock } = this.#cursors.port;
-    const { topic, foreign, duplicates } = report;
+    const { topic, added, changed, deleted, foreign, duplicates } = report;
     if (report.phase !== 'done') {
       if (clock.monotonicMs() - ofTopic.reportedMs < REPORT_MS) return;
       ofTopic.reportedMs = clock.monotonicMs();
       return logger.info('rooms are being reconciled with Postgres', { ...report, reason });
     }
     logger.info('rooms have been reconciled with Postgres', { ...report, reason });
+    if (MAY_BE_RESTORED.has(reason) && generation > 0 && added + changed + deleted > 0)
+      logger.warn(
+        'rooms differed from Postgres after its restart or restore. If only Postgres was restored, the accepted mutations since its backup are lost, and pages are not told: see docs/operating/postgres.md',
+        { topic, added, changed, deleted },
+      );
     if (foreign > 0 && !ofTopic.last?.foreign)
       logger.warn('rooms have rows that are from no table: `exclusive: true` would delete them', {
         topic,
