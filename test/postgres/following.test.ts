@@ -1,6 +1,6 @@
 /** Tests reconciliation, the cursors of several logs, rechecks, and the limits of what waits in the database. */
 import { execFile } from 'node:child_process';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
@@ -758,6 +758,46 @@ it.each(['a restore', 'an earlier version'])(
     await stop();
   },
 );
+
+it('warns when a restore of only the database takes back changes', async () => {
+  const { pool, db, url, serve } = await start();
+  await using folder = await temporaryFolder();
+  const [dump, dataDir] = [join(folder.path, 'dump'), join(folder.path, 'rooms')];
+  await db.syncTable('orders', ALL);
+  const first = await serve(dataDir);
+  await run('pg_dump', '-Fc', '-f', dump, url);
+  await pool.query("update orders set status = 'done' where id = 1");
+  expect(await first.rows()).toEqual({ ...OPEN, 1: 'done' });
+  await first.stop();
+  expect(first.logged.join()).not.toContain('accepted mutations');
+  await run('pg_restore', '--clean', '-d', url, dump);
+  const { rows, logged, stop } = await serve(dataDir);
+  expect(await rows()).toEqual(OPEN);
+  await stop();
+  expect(logged.join()).toContain('accepted mutations');
+});
+
+it('erases deleted rows that have reached the log without an author', async () => {
+  const { pool, db, serve } = await start();
+  await using folder = await temporaryFolder();
+  await pool.query("update orders set status = 'text of ' || id");
+  await db.syncTable('orders', ALL);
+  const { broker, rows, stop } = await serve(folder.path);
+  await pool.query('delete from orders where id < 3');
+  await rows();
+  await pool.query("insert into orders (id, status) values (2, 'anew')");
+  await rows();
+  const isStored = (text: string): boolean =>
+    readdirSync(folder.path, { recursive: true, encoding: 'utf8' })
+      .filter((name) => /^orders-.*\.log$/.test(name))
+      .some((name) => readFileSync(join(folder.path, name)).includes(text));
+  expect(await broker.eraseAuthor('tom')).toEqual({ isErased: true, records: 2, remaining: [] });
+  await expect
+    .poll(() => [1, 2, 3].map((id) => isStored(`text of ${id}`)), { timeout: 30_000 })
+    .toEqual([false, false, true]);
+  expect(await rows()).toEqual({ 2: 'anew', 3: 'text of 3' });
+  await stop();
+});
 
 it('undoes a restore that has options which the log has never had, and lacks an audience', async () => {
   const { pool, db, serve } = await start();

@@ -2,7 +2,8 @@
 import type { InPartition } from '../peers/calls/api.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
-import { erasureMarks } from './files.ts';
+import { deletedRowsOf } from './deleted-rows.ts';
+import { NOBODY, erasureMarks } from './files.ts';
 import { RowPlan, type Policies } from './row-plan.ts';
 import { eraseSingle } from './single-records.ts';
 import { inSteps, visitAt } from './steps.ts';
@@ -12,7 +13,7 @@ const SMALL_WRITES_PER_STEP = 500;
 
 export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasResults'> {
   readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
-  /** For each room with records of the author, the keys of all rows that the author has written. */
+  /** For each room with records to erase, the keys of all rows that the author has written, or may have (deleted-rows.ts). */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
   /** A peer of an earlier release leaves out these three. */
   readonly newerAt?: Survey['newerAt'];
@@ -39,17 +40,27 @@ export async function erasePartition(
 ): Promise<ErasedPartition | undefined> {
   const log = services.logs.logAt(request);
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
+  const deleted = await deletedRowsOf(services, log.partition, survey.end);
+  const keys = new Map(Array.from(survey.rooms, ([room, found]) => [room, found.keys]));
+  for (const [room, purged] of deleted.rooms)
+    keys.set(room, new Set([...(keys.get(room) ?? []), ...purged.keys()]));
   const isApproved = await request.approve({
-    records: survey.records,
+    records: survey.records + deleted.records,
     lastOffset: survey.lastOffset,
     hasResults: survey.hasResults,
     newerAt: survey.newerAt,
     edited: survey.edited,
     hasSingles: survey.singles.size > 0,
     rows: rows.map(({ row, action }) => ({ row, action })),
-    keys: new Map(Array.from(survey.rooms, ([room, { keys }]) => [room, keys])),
+    keys,
   });
-  return isApproved ? carryOut(services, survey, rows) : undefined;
+  if (!isApproved) return undefined;
+  const erased = await carryOut(services, survey, rows);
+  await inSteps([...deleted.rooms], async ([room, purged]) => {
+    for (const mark of erasureMarks(0, purged))
+      await services.serverWriter.append(log, { room, key: null, author: NOBODY }, mark);
+  });
+  return { ...erased, hasPurgedRows: erased.hasPurgedRows || deleted.records > 0 };
 }
 
 async function planOf(
