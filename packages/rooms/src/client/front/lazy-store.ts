@@ -1,4 +1,4 @@
-import type { AnyTopic } from '../../app/rules.ts';
+import type { AnyTopic } from './messages.ts';
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
