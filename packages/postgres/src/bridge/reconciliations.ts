@@ -1,5 +1,6 @@
 /** Runs the reconciliations that are due, stores their progress, and logs it. */
 import { literal } from '../pool.ts';
+import { TABLE_REPLACED } from '../tables/fingerprint.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json } from './connection.ts';
 import { ALERTED, type Cursor, type Cursors } from './cursors.ts';
@@ -7,11 +8,15 @@ import type { Tallies } from './delivery.ts';
 import { Reconciler } from './reconciler.ts';
 
 const REPORT_MS = 10_000;
-/** The reasons that `odradek.collect` and a delivery give. After a mere restart, the rooms still equal their tables. */
-const MAY_BE_RESTORED = new Set([
+/** A restore gives these reasons in any order, and a cursor has only the last. */
+const SIGNS_OF_RESTORE = [
   'Postgres was restarted or restored',
   'the log was ahead of Postgres',
-]);
+  TABLE_REPLACED,
+];
+
+const hasDifferences = ({ added, changed, deleted }: Reconciliation): boolean =>
+  added + changed + deleted > 0;
 
 interface OfTopic {
   readonly reconciler: Reconciler;
@@ -47,6 +52,9 @@ export class Reconciliations {
       witnesses = [],
       hasDrifted,
     } = await ofTopic.reconciler.step(before, skipsLocked);
+    // It does not wait for the end, because a run that begins again forgets its counts.
+    if (hasDifferences(progress.report) && !hasDifferences(before.report))
+      this.#warnOfRestore(cursor);
     const changes = [`progress = ${json({ ...progress, steps: progress.steps + 1 })}`];
     // The first step reads no row.
     if (before !== cursor.progress) changes.push('has_rejects = false');
@@ -65,23 +73,26 @@ export class Reconciliations {
           cursors.updating(changes.join(), isUnchanged),
         ),
     );
-    this.#log(ofTopic, progress.report, cursor);
+    this.#log(ofTopic, progress.report, cursor.reason);
   }
 
-  #log(ofTopic: OfTopic, report: Reconciliation, { reason, generation }: Cursor): void {
+  #warnOfRestore({ topic, reason, generation }: Cursor): void {
+    if (generation > 0 && SIGNS_OF_RESTORE.some((it) => reason.endsWith(it)))
+      this.#cursors.port.logger.warn(
+        'rooms differ from their tables. If only Postgres was restored, the accepted mutations since its backup are lost, and pages are not told: see docs/operating/postgres.md',
+        { topic, reason },
+      );
+  }
+
+  #log(ofTopic: OfTopic, report: Reconciliation, reason: string): void {
     const { logger, clock } = this.#cursors.port;
-    const { topic, added, changed, deleted, foreign, duplicates } = report;
+    const { topic, foreign, duplicates } = report;
     if (report.phase !== 'done') {
       if (clock.monotonicMs() - ofTopic.reportedMs < REPORT_MS) return;
       ofTopic.reportedMs = clock.monotonicMs();
       return logger.info('rooms are being reconciled with Postgres', { ...report, reason });
     }
     logger.info('rooms have been reconciled with Postgres', { ...report, reason });
-    if (MAY_BE_RESTORED.has(reason) && generation > 0 && added + changed + deleted > 0)
-      logger.warn(
-        'rooms differed from Postgres after its restart or restore. If only Postgres was restored, the accepted mutations since its backup are lost, and pages are not told: see docs/operating/postgres.md',
-        { topic, added, changed, deleted },
-      );
     if (foreign > 0 && !ofTopic.last?.foreign)
       logger.warn('rooms have rows that are from no table: `exclusive: true` would delete them', {
         topic,

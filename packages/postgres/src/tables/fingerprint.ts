@@ -20,6 +20,8 @@ const TYPES = `array(with recursive used (type) as (
     )) from used
   ) table used)`;
 
+export const TABLE_REPLACED = 'a table was renamed or replaced';
+
 /** The last aspect. It changes no row, but it may change the plan. */
 export const ONLY_INDEXES = 'an index has changed';
 
@@ -28,7 +30,7 @@ export const withoutIndexes = (fingerprint: string): string =>
 
 /** The first that differs names the reason. */
 const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
-  ['a table was renamed or replaced', `${TABLE}, ${oidOf('source.name')} from ${SOURCES}`],
+  [TABLE_REPLACED, `${TABLE}, ${oidOf('source.name')} from ${SOURCES}`],
   [
     'partitions have changed',
     'inhrelid, inhdetachpending, xmin from pg_inherits where inhparent = any (oids)',
