@@ -247,7 +247,7 @@ it('stops emptying a list that just gets complete between two changes of rights'
   const emptyings = lengths.filter((length, at) => length === 0 && lengths[at - 1]! > 0);
   for (let n = 0; n < 20; n++) await pause();
   const { rows, isComplete } = store.getSnapshot();
-  expect([rows.filter(({ key }) => gone.has(key)), isComplete]).toEqual([[], true]);
+  expect([rows.filter(({ key }) => gone.has(key!)), isComplete]).toEqual([[], true]);
   expect(emptyings.length).toBeLessThanOrEqual(2);
   expect([leaked, page.errors]).toEqual([[], []]);
 });
