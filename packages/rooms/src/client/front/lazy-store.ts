@@ -1,4 +1,3 @@
-import type { AnyTopic } from './messages.ts';
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
@@ -11,6 +10,12 @@ import type { Wants } from './wants.ts';
 /** What `leave` ends. */
 export interface Activity {
   end(): void;
+}
+
+interface Versioned {
+  readonly name: string;
+  readonly version?: number | undefined;
+  readonly tables?: ReadonlyMap<string, Versioned>;
 }
 
 /** What the stores and loops of one room share. */
@@ -30,7 +35,7 @@ export interface RoomContext {
   /** The server has answered from this table or index, so a deploy has brought it if it was lacking. */
   served(name: string): void;
   /** Whether the last server had an older version of this topic or of one of its tables, and so may leave out rows. */
-  isAhead(topic: AnyTopic): boolean;
+  isAhead(topic: Versioned): boolean;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;
