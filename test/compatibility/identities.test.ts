@@ -175,3 +175,12 @@ describe("when Ada's browser returns", () => {
     expect(await chat.texts()).toEqual(['ada: sent', 'null: new', 'ada: wanted', 'ada: back']);
   });
 });
+
+it('counts from a read marker that names its topic', async () => {
+  await using site = await siteOf((await open('read-markers-a7c23e42')).broker);
+  await using bob = await connect({ rooms: site.url, credentials: async () => 'bob' });
+  const unread = bob.room('chat').unread('notes');
+  unread.subscribe(() => {});
+  await until(() => unread.getSnapshot() > 0);
+  expect(unread.getSnapshot()).toBe(1);
+});
