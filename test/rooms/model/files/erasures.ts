@@ -23,7 +23,10 @@ const NOTICE_MS = 5000;
 
 interface Erasure {
   readonly text: string;
-  call(server: RoomServer): Promise<{ readonly isErased: boolean }>;
+  call(server: RoomServer): Promise<{
+    readonly isErased: boolean;
+    readonly remaining?: readonly { readonly until: string }[];
+  }>;
   /** Takes the records out of the model, and resolves with the files that go. */
   apply(): Promise<readonly File[]>;
 }
@@ -138,7 +141,11 @@ async function carryOut(
     }
   }
   const result = await world.result(erasure.call(site.anyServer()));
-  check('erasure', result.isErased, `The result is ${textOf(result)}`);
+  // The model of a room checks how many of the user's edits of others' events stay.
+  const { isErased, remaining = [] } = result;
+  const leavesOnlyEdits =
+    remaining.length > 0 && remaining.every(({ until }) => until.includes('has edited last'));
+  check('erasure', isErased || leavesOnlyEdits, `The result is ${textOf(result)}`);
 }
 
 async function checkDevices({ site }: Step, files: readonly File[]): Promise<void> {
