@@ -60,6 +60,8 @@ export interface BrokerOptions {
   readonly isReachable?: boolean;
   /** An id that changes whenever the machine restarts (boot-file.ts). Omitted if the host does not know it. */
   readonly bootId?: string;
+  /** When the data folder was restored from a backup. Omitted if it never was. */
+  readonly restoredMs?: number | undefined;
   /** The limit of the heap. It determines how many partitions the broker accepts. Omitted if unknown. */
   readonly heapBytes?: number;
   /** While this returns a reason, clients' records for the topic are refused, and it stays readable. Without a topic, it answers for most of them. */

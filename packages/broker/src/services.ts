@@ -44,6 +44,8 @@ export interface BrokerServices {
   readonly transactionalProducers?: TransactionalProducers;
   /** As in the broker's options. */
   readonly whyReadOnly?: ((topic?: string) => string | undefined) | undefined;
+  /** As in the broker's options. */
+  readonly restoredMs?: number | undefined;
   /** Answers InspectRooms. Set if the host runs the rooms of an app. */
   readonly inspectRooms?: RoomInspector | undefined;
   /** A standalone broker has none. */

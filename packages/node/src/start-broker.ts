@@ -7,6 +7,7 @@ import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
 import type { Dial } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';
+import { restoreTimeOf } from '@odradek/storage/node';
 import {
   addressesOf,
   checkConfig,
@@ -74,6 +75,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       crc32c: createNodeCrc32c(),
       compression: createNodeCompression(),
       bootId: readBootId(),
+      restoredMs: options.memory ? undefined : await restoreTimeOf(dataFolder(parsed.config)),
       heapBytes: getHeapStatistics().heap_size_limit,
       whyReadOnly: reserve?.refusalFor,
       inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),

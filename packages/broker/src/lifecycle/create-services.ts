@@ -46,6 +46,7 @@ export const createServices = (broker: BrokerState, given: Components): BrokerSe
   return {
     access: new AccessGate(settings, image),
     whyReadOnly: options.whyReadOnly,
+    restoredMs: options.restoredMs,
     inspectRooms: options.inspectRooms,
     nodeId,
     image,

@@ -1,5 +1,6 @@
 /** Chooses where a broker or a gateway keeps the bytes of files. This module is loaded only for an app with files. */
-import { resolve, sep } from 'node:path';
+import { lstat, stat } from 'node:fs/promises';
+import { dirname, resolve, sep } from 'node:path';
 import type { BrokerConfig } from '@odradek/broker';
 import type { BlobStore, Logger } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
@@ -9,7 +10,6 @@ import { FILES_FOLDER, objectsIn } from '@odradek/storage/blobs/folder';
 import { isolated } from '@odradek/storage/blobs/isolated';
 import { checkBlobStore } from '@odradek/storage/blobs/keys';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
-import { restoreTimeOf } from '@odradek/storage/node-backup';
 import { BrokerConfigError } from '../running-broker.ts';
 import { isFolder, openStore, type OpenStore } from './open-store.ts';
 
@@ -49,11 +49,17 @@ export async function openServerStore(
   const isAdopted = config[ADOPT];
   if (isAdopted)
     logger.warn(`${ADOPT} lets this server take any store: remove it after this start`);
-  const restoredMs = dataDir === undefined ? undefined : await restoreTimeOf(dataDir);
-  return {
-    blobs,
-    blobsPlace: { location, isAdopted, restoredMs },
-  };
+  const isShared = !isInDataFolder || (await liesElsewhere(location));
+  return { blobs, blobsPlace: { location, isAdopted, isShared } };
+}
+
+/** A link or a mounted disk may lead each copy of the data folder to the same files. */
+async function liesElsewhere(folder: string): Promise<boolean> {
+  const found = await lstat(folder).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? undefined : Promise.reject(error),
+  );
+  if (found === undefined) return false;
+  return found.isSymbolicLink() || found.dev !== (await stat(dirname(folder))).dev;
 }
 
 /** Undefined for a broker that keeps everything in memory. */

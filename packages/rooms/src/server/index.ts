@@ -9,6 +9,7 @@ export { FileError, type FileProblem } from './files/contents/errors.ts';
 export { DirectPort } from './log/direct-port.ts';
 export { KafkaPort } from './log/kafka-port.ts';
 export { LeaderWatch } from './log/leader-watch.ts';
+export type { BlobsPlace } from './files/labelled-store.ts';
 export type { LogPort } from './log/log-port.ts';
 export type { SavedPage } from './connections/saved-page.ts';
 export { checkUser } from './connections/page-login.ts';

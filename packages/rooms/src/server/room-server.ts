@@ -106,6 +106,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     if (files) await files.close();
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
+    if (services.files) await services.files.claim.release();
     services.calls?.close();
     if (presence.hasPeers) await sayFarewell(channel);
     shares?.close();

@@ -186,12 +186,13 @@ describe('an erasure', () => {
       async (end) => {
         const app = appOf({ unusedFileMs: 1000 * UNUSED_MS });
         const { world, run, upload, photo, erasures, status, hasBytes } = await start(
-          kind === 'room' ? LAYOUTS[2] : {},
+          { ...(kind === 'room' && LAYOUTS[2]), sharesBlobs: true },
           app,
         );
         await run(upload('ann', photo));
         const runCopy = await backUp(world, { isLogOnly: true });
-        await world.wait(65_000);
+        // The backup has killed the servers, so their first renewal follows their probation.
+        await world.wait(80_000);
         const runProduction = await backUp(world, { isLogOnly: true });
         const claims = [...world.blobs.objects.keys()].filter((key) => key.startsWith('_claims/'));
         await runCopy();

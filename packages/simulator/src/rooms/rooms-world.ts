@@ -22,6 +22,8 @@ export interface RoomsWorldOptions extends ClusterWorldOptions {
   readonly stores?: StoreOptions;
   /** Whether the servers are peers. */
   readonly sharesPartitions?: boolean | SharingOptions;
+  /** Whether copies of the log would have the same store of files, as with a bucket. Default: false. */
+  readonly sharesBlobs?: boolean;
 }
 
 export class RoomsWorld extends ClusterWorld {
@@ -38,6 +40,7 @@ export class RoomsWorld extends ClusterWorld {
     inBrokers = false,
     stores,
     sharesPartitions = SHARES_BY_DEFAULT,
+    sharesBlobs = false,
     ...options
   }: RoomsWorldOptions) {
     super(options);
@@ -55,7 +58,10 @@ export class RoomsWorld extends ClusterWorld {
     this.blobs = createMemoryBlobStore(
       () => WALL_ORIGIN_MS + Math.floor(this.environment.scheduler.nowMs),
     );
-    for (const node of this.servers) node.blobs = this.blobs;
+    for (const node of this.servers) {
+      node.blobs = this.blobs;
+      node.sharesBlobs = sharesBlobs;
+    }
     if (sharesPartitions)
       for (const node of this.servers)
         node.sharing = sharesPartitions === true ? {} : sharesPartitions;

@@ -6,6 +6,7 @@ import type { App, AppRequest } from '@odradek/rooms/app';
 import {
   sharingWith,
   startRoomServer,
+  type BlobsPlace,
   type Identify,
   type RoomServer,
 } from '@odradek/rooms/server';
@@ -35,6 +36,8 @@ export interface SharingOptions {
   readonly linkBytesMax?: number;
 }
 
+const BUCKET: BlobsPlace = { location: 'the bucket', isAdopted: false, isShared: true };
+
 export class ServerNode implements SimulatedClient {
   readonly machine: string;
   readonly store: VirtualStore;
@@ -43,6 +46,8 @@ export class ServerNode implements SimulatedClient {
   app: App;
   /** For its next start. */
   blobs: BlobStore | undefined;
+  /** For its next start. Whether copies of the log would have the same `blobs`, as with a bucket. */
+  sharesBlobs = false;
   /** For its next start. Undefined if it has no peers. */
   sharing: SharingOptions | undefined;
   /** The peers to which its new connections are refused, as by a firewall that lets theirs through. */
@@ -145,6 +150,7 @@ export class ServerNode implements SimulatedClient {
       localBroker,
       stores,
       blobs: app.hasFiles ? this.blobs : undefined,
+      blobsPlace: this.sharesBlobs ? BUCKET : undefined,
       logger,
       replicationFactor: Math.min(3, bootstrap.length),
       peers:

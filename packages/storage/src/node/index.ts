@@ -12,6 +12,7 @@ import { openFolder } from './node-volume.ts';
 
 export type { JournalOptions } from '../journal/journal.ts';
 export type { NodeFs } from './io.ts';
+export { restoreTimeOf } from './backup/restore-note.ts';
 export { Semaphore } from './semaphore.ts';
 export { FILE_MODE } from './small-files.ts';
 export { FolderInUse } from './take-lock.ts';

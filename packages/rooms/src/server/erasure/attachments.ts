@@ -34,7 +34,7 @@ async function eraseAll(
 ): Promise<number> {
   const { contents, claim, notices } = services.files!;
   if (files.length === 0) return 0;
-  const mayErase = (await claim()) !== 'later';
+  const mayErase = (await claim.check()) !== 'later';
   if (mayErase)
     await inSteps(files, async (file) => {
       if (!(await isNeeded(file))) await contents.erase(file.room, file.id);

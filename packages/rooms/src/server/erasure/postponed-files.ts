@@ -121,7 +121,7 @@ export async function erasePostponed(
   };
   await ready;
   return new UnfinishedErasures(services, POSTPONED).watch(async (it: Postponed) => {
-    if ((await services.files!.claim()) !== 'later' && (await erase(it))) return undefined;
+    if ((await services.files!.claim.check()) !== 'later' && (await erase(it))) return undefined;
     throw new Error(`it waits until ${UNTIL_STORE_IS_OWN}`);
   });
 }

@@ -23,6 +23,13 @@ export interface FileReferences {
 /** Whether other copies of the app have used the same `BlobStore`, and if so, whether this one was there before them. */
 export type StoreClaim = 'only' | 'first' | 'later';
 
+export interface ClaimHolder {
+  /** To be called before bytes are removed. After a crash it may wait for a little more than a minute. */
+  check(): Promise<StoreClaim>;
+  /** For a server that stops. It spares the next one that wait, and never rejects. */
+  release(): Promise<void>;
+}
+
 /** Removes the files to which nothing has referred for `limits.unusedFileMs`. */
 export interface FileCollector {
   /** When a host that sleeps has to run again. It is in the past during a sweep. */
@@ -50,7 +57,7 @@ export interface ErasureNotices {
 export interface Files {
   readonly notices: ErasureNotices;
   readonly collector: FileCollector;
-  readonly claim: () => Promise<StoreClaim>;
+  readonly claim: ClaimHolder;
   readonly references: FileReferences;
   readonly contents: FileContents;
 }

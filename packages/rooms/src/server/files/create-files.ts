@@ -3,8 +3,8 @@ import type { BlobStore } from '@odradek/ports';
 import type { ControlChannel } from '../log/control-channel.ts';
 import type { Services } from '../services.ts';
 import type { Files } from './api.ts';
+import { ClaimKeeper } from './collector/claim-keeper.ts';
 import { Collector } from './collector/collector.ts';
-import { Renewals } from './collector/renewals.ts';
 import { StoreClaims } from './collector/store-claim.ts';
 import { createFileContents } from './contents/index.ts';
 import { RoomErasureNotices } from './erasure-notices.ts';
@@ -25,21 +25,21 @@ export function createFiles(
   const blobs = options.blobs!;
   const { subtleCrypto } = services.cluster.host;
   const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
-  const claims = new StoreClaims(services, blobs, options.blobsPlace?.restoredMs);
-  const renewals = new Renewals(services, claims);
-  contents.onArrival(() => renewals.noteNewFile());
+  const isShared = options.blobsPlace?.isShared ?? false;
+  const claim = new ClaimKeeper(services, new StoreClaims(services, blobs, isShared), isShared);
+  contents.onArrival(() => claim.noteNewFile());
   return {
     contents: {
       ...contents,
       async write(room, file, body) {
         const written = await contents.write(room, file, body);
-        renewals.noteNewFile();
+        claim.noteNewFile();
         return written;
       },
     },
-    claim: () => claims.check(),
+    claim,
     notices: new RoomErasureNotices(services, options.isAlone ? undefined : channel),
     references: createFileReferences(services),
-    collector: new Collector(services, { contents, claims, renewals }),
+    collector: new Collector(services, contents, claim),
   };
 }

@@ -14,8 +14,8 @@ export interface BlobsPlace {
   readonly location: string;
   /** The operator has decided that this is the app's store, whatever the labels say. */
   readonly isAdopted: boolean;
-  /** When this server's log was last restored from a backup. The original may still be using the store. */
-  readonly restoredMs?: number | undefined;
+  /** Whether a copy of the log would use this very store. A copy of a data folder has its own files. */
+  readonly isShared: boolean;
 }
 
 interface Parts {

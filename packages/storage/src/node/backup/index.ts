@@ -7,4 +7,3 @@ export { verifyBackup } from './objects.ts';
 export type { Manifest } from './manifest.ts';
 export { restoreBackup } from './restore-backup.ts';
 export type { RestoreOptions, RestoredBackup } from './restore-backup.ts';
-export { restoreTimeOf } from './restore-note.ts';

@@ -10,6 +10,7 @@ import {
   type Input,
 } from '@odradek/protocol';
 import type { ConfigDescription } from '../../../config/index.ts';
+import { describeRestore } from '../../../config/describe-restore.ts';
 import type { ConfigResource } from '../../../controller/controller.ts';
 import { refuse, type Decision } from '../../../controller/outcome.ts';
 import { DESCRIBED_GROUP_CONFIGS_MAX } from '../../../limits.ts';
@@ -101,13 +102,17 @@ const describable = (
     : found;
 
 const descriptionsOf = (
-  { settings }: ConfiguredBroker,
+  { settings, restoredMs }: ConfiguredBroker,
   resource: ConfigResource,
   requested: readonly string[] | null,
 ): readonly ConfigDescription[] => {
   // An empty list requests all keys, like null.
   const names = requested === null || requested.length === 0 ? null : requested;
-  if (resource.kind === 'topic') return settings.describeTopic(resource.topic, undefined, names);
+  if (resource.kind === 'topic')
+    return [
+      ...settings.describeTopic(resource.topic, undefined, names),
+      ...describeRestore(restoredMs, names),
+    ];
   if (resource.kind === 'group') return settings.describeGroup(resource.groupId, names);
   return resource.node === 'default'
     ? settings.describeBrokerDefaults(names)

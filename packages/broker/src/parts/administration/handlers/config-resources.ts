@@ -15,7 +15,7 @@ import { ResourceType } from '../../../config/resource-type.ts';
 /** The metadata tree accepts paths of at most 1024 characters. */
 const GROUP_PATH_LENGTH_MAX = 1024;
 
-export type ConfiguredBroker = Pick<BrokerServices, 'image' | 'nodeId' | 'settings'>;
+export type ConfiguredBroker = Pick<BrokerServices, 'image' | 'nodeId' | 'settings' | 'restoredMs'>;
 
 export const findResource = (
   broker: ConfiguredBroker,

@@ -5,8 +5,7 @@
 import { identityOf } from '../../log/lineage.ts';
 import type { Services } from '../../services.ts';
 import type { FileCollector, FileContents } from '../api.ts';
-import type { Renewals } from './renewals.ts';
-import type { StoreClaims } from './store-claim.ts';
+import type { ClaimKeeper } from './claim-keeper.ts';
 import { Sweeper, sweepIntervalOf } from './sweep.ts';
 
 /** A room of the state topic that no page can name. Its rows are by the app's identity, so a new copy claims its store at once. */
@@ -14,32 +13,24 @@ export const SWEEPS = '\u0000sweeps';
 /** A sweep that has failed, or whose server has stopped, begins again after this time. */
 const RETRY_MS_MAX = 3_600_000;
 
-interface Parts {
-  readonly contents: FileContents;
-  readonly claims: StoreClaims;
-  readonly renewals: Renewals;
-}
-
 export class Collector implements FileCollector {
   nextSweepMs = 0;
   readonly #services: Services;
-  readonly #claims: StoreClaims;
-  readonly #renewals: Renewals;
+  readonly #claim: ClaimKeeper;
   readonly #sweeper: Sweeper;
   readonly #intervalMs: number;
   readonly #retryMs: number;
 
-  constructor(services: Services, { contents, claims, renewals }: Parts) {
+  constructor(services: Services, contents: FileContents, claim: ClaimKeeper) {
     this.#services = services;
-    this.#claims = claims;
-    this.#renewals = renewals;
+    this.#claim = claim;
     this.#sweeper = new Sweeper(services, contents);
     this.#intervalMs = sweepIntervalOf(services.app.limits.unusedFileMs);
     this.#retryMs = Math.min(this.#intervalMs, RETRY_MS_MAX);
   }
 
   run(): Promise<never> {
-    return Promise.race([this.#sweepForever(), this.#renewals.run()]);
+    return Promise.race([this.#sweepForever(), this.#claim.run()]);
   }
 
   async #sweepForever(): Promise<never> {
@@ -67,8 +58,8 @@ export class Collector implements FileCollector {
       return laterMs === undefined ? String(Math.ceil(nowMs + this.#retryMs)) : undefined;
     });
     if (laterMs !== undefined) return laterMs;
-    await this.#claims.renew();
-    if ((await this.#claims.check()) === 'only') await this.#sweeper.sweep();
+    await this.#claim.renew();
+    if ((await this.#claim.check()) === 'only') await this.#sweeper.sweep();
     const nextMs = Math.ceil(clock.wallTimeMs() + this.#intervalMs);
     await logs.changeState(SWEEPS, key, () => String(nextMs));
     return nextMs;

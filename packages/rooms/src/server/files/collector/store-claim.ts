@@ -6,8 +6,10 @@
  * has been renewed more often than its log says (docs/internals/files.md#claims).
  */
 import { bytesToHex } from '@noble/hashes/utils.js';
+import { Admin } from '@odradek/client';
 import type { BlobStore } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { stateTopicOf } from '../../log/create-topics.ts';
 import { identityOf } from '../../log/lineage.ts';
 import type { Services } from '../../services.ts';
 import type { StoreClaim } from '../api.ts';
@@ -15,6 +17,8 @@ import { isFull } from '../contents/errors.ts';
 
 /** A room of the state topic that no page can name. It has a `Claimant` for each identity of the app. */
 const CLAIMANTS = '\u0000claimants';
+/** An Odradek broker gives the time of its restore as this setting of any topic. */
+const RESTORED_KEY = 'odradek.restored.ms';
 const ID_BYTES = 12;
 const DIGITS_MAX = 15;
 
@@ -30,43 +34,82 @@ interface Claimant {
   readonly renewals: number;
   /** When it took this id, or 0 if that is the app's identity. */
   readonly sinceMs: number;
+  /** The next renewal removes it. `released`: a server has stopped in order. `asked`: a server on probation waits for a renewal. */
+  readonly mark?: 'released' | 'asked' | undefined;
 }
+
+/** The log's row, the number in the store's claim, and the time of the broker's restore or 0. */
+interface Reading {
+  readonly row: Claimant;
+  readonly inStore: number;
+  readonly restoredMs: number;
+}
+
+const parse = (identity: string, text: string | null | undefined): Claimant =>
+  text ? (JSON.parse(text) as Claimant) : { id: identity, renewals: 0, sinceMs: 0 };
+
+const isCopy = (known: Claimant, { row, inStore, restoredMs }: Reading): boolean =>
+  known.sinceMs < restoredMs || (known.id === row.id && known.renewals < inStore);
 
 export class StoreClaims {
   readonly #services: Services;
   readonly #blobs: BlobStore;
-  readonly #restoredMs: number;
+  readonly #isShared: boolean;
   readonly #prefix: string;
   #reported: StoreClaim | undefined;
 
-  constructor(services: Services, blobs: BlobStore, restoredMs: number = 0) {
+  constructor(services: Services, blobs: BlobStore, isShared: boolean) {
     this.#services = services;
     this.#blobs = blobs;
-    this.#restoredMs = restoredMs;
+    this.#isShared = isShared;
     this.#prefix = `_claims/app-${services.app.name}/`;
   }
 
-  get isRestored(): boolean {
-    return this.#restoredMs > 0;
-  }
-
   /** To be called before bytes are removed. It warns of other copies each time. */
-  check(): Promise<StoreClaim> {
-    return this.#claim('check');
+  async check(): Promise<StoreClaim> {
+    const claimant = await this.#update(await this.#read(), (known) => known);
+    return this.#claim(claimant, 'check');
   }
 
   /** Afterwards, each earlier copy of the log can tell that it is a copy. */
-  async renew(): Promise<void> {
-    await this.#claim('renewal').catch((error: unknown) => {
-      const { logs, warnings } = this.#services;
-      if (logs.state.partition.changes.isClosed) throw error;
-      const reason = isFull(error) ? 'is full' : 'cannot be claimed now';
-      warnings.warn(`the store of files ${reason}`, { error });
+  async renew(mark?: 'released'): Promise<void> {
+    const reading = await this.#read();
+    const { row, inStore } = reading;
+    // A log that went on counting while it cannot write to the store would overtake the original.
+    if (row.renewals > inStore && !isCopy(row, reading)) await this.#claim(row, 'renewal');
+    const claimant = await this.#update(reading, (known) => {
+      const isDue = known.id === row.id && known.renewals === row.renewals;
+      return { ...known, renewals: known.renewals + (isDue ? 1 : 0), mark };
+    });
+    await this.#claim(claimant, 'renewal');
+  }
+
+  /** Whether a server with another copy of this log may hold this log's claim, although nothing shows that yet. */
+  async mayBeHeldElsewhere(): Promise<boolean> {
+    const reading = await this.#read();
+    const { row, inStore } = reading;
+    return inStore > 0 && row.mark !== 'released' && !isCopy(row, reading);
+  }
+
+  /** Asks the other servers of this log for a renewal. */
+  ask(): Promise<void> {
+    const identity = this.#identity();
+    return this.#services.logs.changeState(CLAIMANTS, identity, (stored) => {
+      const known = parse(identity, stored);
+      return known.mark ? undefined : JSON.stringify({ ...known, mark: 'asked' });
     });
   }
 
-  async #claim(purpose: 'check' | 'renewal'): Promise<StoreClaim> {
-    const { id, renewals } = await this.#claimant(purpose);
+  async mark(): Promise<Claimant['mark']> {
+    return (await this.#row()).mark;
+  }
+
+  /** Calls `onChange` whenever a server of this log has written the row. */
+  listen(onChange: () => void): void {
+    this.#services.logs.state.partition.listen(CLAIMANTS, { onRecord: onChange });
+  }
+
+  async #claim({ id, renewals }: Claimant, purpose: 'check' | 'renewal'): Promise<StoreClaim> {
     const own = this.#prefix + id;
     const keys: string[] = [];
     for await (const { key } of this.#blobs.list(this.#prefix)) keys.push(key);
@@ -87,32 +130,51 @@ export class StoreClaims {
     return claim;
   }
 
-  /** Brings the log's row up to date. It judges the row after it has read the store, because other servers renew the claim, too. */
-  async #claimant(purpose: 'check' | 'renewal'): Promise<Claimant> {
-    const { app, logs, clock, random } = this.#services;
-    const { partition } = logs.state;
-    const identity = identityOf(logs.lineage, app.environment, clock.wallTimeMs()).id;
-    const parse = (text: string | null | undefined): Claimant =>
-      text ? (JSON.parse(text) as Claimant) : { id: identity, renewals: 0, sinceMs: 0 };
-    const row = await partition.whenSynced(() => partition.row(CLAIMANTS, identity));
-    let claimant = parse(row?.value && utf8Decode(row.value));
-    const { id } = claimant;
-    const inStore = await this.#renewalsOf(id);
-    const next = (known: Claimant): Claimant => {
-      if (known.sinceMs < this.#restoredMs || (known.id === id && known.renewals < inStore)) {
-        const sinceMs = Math.max(Math.ceil(clock.wallTimeMs()), this.#restoredMs);
-        return { id: bytesToHex(random.bytes(ID_BYTES)), renewals: 0, sinceMs };
-      }
-      // A log that went on counting while it cannot write to the store would overtake the original.
-      const isDue = purpose === 'renewal' && known.id === id && known.renewals === inStore;
-      return isDue ? { ...known, renewals: inStore + 1 } : known;
-    };
-    if (next(claimant) === claimant) return claimant;
+  /** A copy takes a new id before `change` gets the row. */
+  async #update(reading: Reading, change: (known: Claimant) => Claimant): Promise<Claimant> {
+    const { logs, clock, random } = this.#services;
+    const identity = this.#identity();
+    let claimant = reading.row;
+    if (!isCopy(claimant, reading) && change(claimant) === claimant) return claimant;
+    const newClaimant = (): Claimant => ({
+      id: bytesToHex(random.bytes(ID_BYTES)),
+      renewals: 1,
+      sinceMs: Math.max(Math.ceil(clock.wallTimeMs()), reading.restoredMs),
+    });
     await logs.changeState(CLAIMANTS, identity, (stored) => {
-      claimant = next(parse(stored));
+      const known = parse(identity, stored);
+      claimant = change(isCopy(known, reading) ? newClaimant() : known);
       return JSON.stringify(claimant);
     });
     return claimant;
+  }
+
+  async #read(): Promise<Reading> {
+    const restoredMs = this.#isShared ? await this.#restoredMs() : 0;
+    const { id } = await this.#row();
+    const inStore = await this.#renewalsOf(id);
+    // Another server of this log may have renewed the claim meanwhile, so the row is judged as it is after the store was read.
+    const row = await this.#row();
+    return { row, inStore: row.id === id ? inStore : 0, restoredMs };
+  }
+
+  async #row(): Promise<Claimant> {
+    const { partition } = this.#services.logs.state;
+    const identity = this.#identity();
+    const row = await partition.whenSynced(() => partition.row(CLAIMANTS, identity));
+    return parse(identity, row?.value && utf8Decode(row.value));
+  }
+
+  #identity(): string {
+    const { app, logs, clock } = this.#services;
+    return identityOf(logs.lineage, app.environment, clock.wallTimeMs()).id;
+  }
+
+  async #restoredMs(): Promise<number> {
+    const { app, cluster } = this.#services;
+    const topic = stateTopicOf(app.name);
+    const entries = await new Admin(cluster).describeConfig({ topic }, [RESTORED_KEY]);
+    return Number(entries.find(({ name }) => name === RESTORED_KEY)?.value ?? 0);
   }
 
   async #renewalsOf(id: string): Promise<number> {
