@@ -29,10 +29,13 @@ async function awaitCollection({ site }: Step): Promise<string> {
   const { model, world } = site;
   await world.wait(COLLECTED_MS);
   for (const file of model.files.filter((it) => !model.isUsed(it))) {
-    const left = [...world.blobs.objects.keys()].filter((key) => isKeyOf(file, key));
+    const mayBeErased = model.withIdOf(file).some((it) => it.statuses.includes('gone'));
+    const left = [...world.blobs.objects.keys()].filter(
+      (key) => isKeyOf(file, key) && !(mayBeErased && key.endsWith('/gone')),
+    );
     check('collection', left.length === 0, `${labelOf(file)} has ${left.join()}`);
     if (isSurely(file, 'ready')) site.count('collected file');
-    file.statuses = ['pending'];
+    if (!isSurely(file, 'gone')) file.statuses = mayBeErased ? ['gone', 'pending'] : ['pending'];
     file.mayHaveBytes = false;
   }
   return '';

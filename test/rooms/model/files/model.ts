@@ -192,7 +192,8 @@ export class Model {
 
   age(nowMs: number): void {
     for (const file of this.files)
-      if (!this.isUsed(file) && nowMs >= file.usedMs + UNUSED_MS) allow(file, 'pending');
+      if (!this.isUsed(file) && !isSurely(file, 'gone') && nowMs >= file.usedMs + UNUSED_MS)
+        allow(file, 'pending');
   }
 
   doubtFormers(): void {

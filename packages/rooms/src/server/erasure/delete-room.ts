@@ -1,7 +1,7 @@
 /** Deletes a room in every topic, and asks the cluster to erase its records. */
 import type { RoomLog } from '../log/writes/appender.ts';
 import { eraseFilesOfRoom } from './attachments.ts';
-import { listFilesOfRoom } from './listed-files.ts';
+import { listFilesOfRoom, listIndexedFiles } from './listed-files.ts';
 import { lacksItsFiles, postpone } from './postponed-files.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
@@ -52,11 +52,13 @@ export async function finishDeletion(
 ): Promise<{ readonly isErased: boolean }> {
   if (await lacksItsFiles(services)) await listFilesOfRoom(services, topics, room);
   const all = logsOf(services, topics, room);
-  const deletions = all.map((log) => {
+  const deletions = all.map(async (log) => {
     const { client, topicId } = log.partition;
     const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
     // The topic is newer than the deletion. Or it was created again, and a store that was loading has just noticed.
     if (end === undefined && isLate) return true;
+    if (services.files && log !== services.logs.state)
+      await listIndexedFiles(services, log.partition, room, end?.offset);
     return deleteIn(services, log, room, end?.offset, isLate);
   });
   // A late attempt does all that it can before it reports a topic with newer records.

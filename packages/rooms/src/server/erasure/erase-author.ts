@@ -182,7 +182,7 @@ async function eraseEverywhere(
 ): Promise<Remaining[]> {
   const { services } = parts;
   await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
-  if (await lacksItsFiles(services)) await parts.listFiles(author);
+  if (await hasHadFiles(services)) await parts.listFiles(author);
 
   const remaining: Remaining[] = [];
   for (const topic of chosen)

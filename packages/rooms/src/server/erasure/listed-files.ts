@@ -1,9 +1,10 @@
 /**
- * Lists the files of an erasure that has to be postponed, before their records go. A file without bytes leaves no other trace once
- * the log is compacted and the index is rebuilt. Each id waits in a row of the state topic.
+ * Lists the files of an erasure before their records go, because it may be postponed or interrupted. A file without bytes leaves no
+ * other trace once the index is rebuilt. Each id waits in a row of the state topic.
  */
 import { referencesIn } from '../../files/find-references.ts';
-import { isOwnerOf } from '../../files/identity.ts';
+import { idInFileKey, isOwnerOf } from '../../files/identity.ts';
+import { firstOffsetOf } from '../../store/state/files.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { rowsIn } from '../log/room-rows.ts';
@@ -84,7 +85,25 @@ export async function listFilesOfRoom(
   }
 }
 
-/** Anybody's record may refer to the owner's files, and this version has no index of them. So it reads all rooms. */
+/** For a version with files. It takes those that had a reference before the offset `end`. */
+export async function listIndexedFiles(
+  services: Services,
+  partition: FollowedPartition,
+  room: string,
+  end: number = Infinity,
+): Promise<void> {
+  const found: Omit<ListedFile, 'type'>[] = [];
+  await partition.whenSynced(() =>
+    partition.ask(({ files }) =>
+      files!.ofRoom(room, (_, entry) => {
+        if (firstOffsetOf(entry) < end) found.push({ room, id: idInFileKey(entry.key) });
+      }),
+    ),
+  );
+  await listFiles(services, 'room', found);
+}
+
+/** Anybody's record may refer to the owner's files. So a version without files, which has no index of them, reads all rooms. */
 export function ownedFileLister(services: Services): (owner: string) => Promise<void> {
   const { logs, otherTopics } = services;
   const listIn = atPartition(
@@ -93,6 +112,14 @@ export function ownedFileLister(services: Services): (owner: string) => Promise<
     (it: InPartition & { readonly owner: string }) => {
       const { partition } = logs.logAt(it);
       return partition.whenSynced(async () => {
+        if (services.files) {
+          const found: Omit<ListedFile, 'type'>[] = [];
+          await partition.ask(({ files }) =>
+            files!.ofOwner(it.owner, (room, { key }) => found.push({ room, id: idInFileKey(key) })),
+          );
+          await listFiles(services, 'owner', found);
+          return;
+        }
         for (const room of await partition.ask(({ rooms }) => [...rooms.names()])) {
           const ids = (await idsIn(partition, room)).filter((id) => isOwnerOf(it.owner, id));
           await writeRows(

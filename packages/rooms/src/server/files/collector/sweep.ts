@@ -47,14 +47,24 @@ export class Sweeper {
     if (failure !== undefined) throw failure.error;
   }
 
-  async #judgeAll(files: readonly StoredFile[], onFull: (error: unknown) => void): Promise<void> {
+  async #judgeAll(all: readonly StoredFile[], onFull: (error: unknown) => void): Promise<void> {
+    const goOnIfFull = (error: unknown): void => {
+      if (!isFull(error)) throw error;
+      // The removal of a later file may make space.
+      onFull(error);
+    };
+    for (const file of all)
+      if (file.status === 'gone') await this.#tidyErased(file).catch(goOnIfFull);
+    const files = all.filter(({ status }) => status !== 'gone');
+    if (files.length === 0) return;
     const uses = await this.#lastUses({ room: files[0]!.room, ids: files.map(({ id }) => id) });
-    for (const [at, file] of files.entries())
-      await this.#judge(file, uses[at]!).catch((error: unknown) => {
-        if (!isFull(error)) throw error;
-        // The removal of a later file may make space.
-        onFull(error);
-      });
+    for (const [at, file] of files.entries()) await this.#judge(file, uses[at]!).catch(goOnIfFull);
+  }
+
+  /** The mark 'gone' stays for ever, because a device can return with its copy after any time. */
+  async #tidyErased({ room, id, hasRemains, unusedMs }: StoredFile): Promise<void> {
+    if (hasRemains) await this.#contents.erase(room, id);
+    if (unusedMs !== undefined) await this.#contents.markUnused(room, id, undefined);
   }
 
   async #judge(file: StoredFile, use: LastUse): Promise<void> {
@@ -62,7 +72,6 @@ export class Sweeper {
     const { room, id } = file;
     const isUnused = use !== 'now';
     const isMarked = file.unusedMs !== undefined;
-    if (file.hasRemains) await contents.erase(room, id);
     const isOver = this.#isOver(file, use);
     if (file.isRetired && !isOver) await contents.reinstate(room, id);
     else if (file.status === 'pending' && !isUnused) await this.#recover(file);
@@ -105,6 +114,8 @@ export class Sweeper {
       await this.#recover(file);
       return;
     }
+    // The second step would delete the mark of an erasure that has come since the listing.
+    if (await this.#contents.isGone(room, id)) return;
     // The next sweep also sees the write of one who has found the file ready a moment ago.
     if (!retirement.canWait) await retirement.finish();
   }
