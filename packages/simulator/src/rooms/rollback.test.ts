@@ -1,9 +1,12 @@
 /** Tests what a page of a newer version gets from a server that was rolled back. */
+import { Producer, readTopic } from '@odradek/client';
+import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
 import { count, query, topic } from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { ROOM, UNUSED_MS, startAttachments } from '../testing/attachment-world.ts';
 import { ClientPage } from '../testing/client-page.ts';
+import { startClient } from '../workload/client-host.ts';
 
 function releaseOf(options: object) {
   const items = topic<object>('items', { keep: 'latest', partitions: 2, ...options });
@@ -64,4 +67,30 @@ it('serves the files of visible newer records, and keeps and awaits those of hid
   expect(files.map(hasBytes)).toEqual([true, true, true]);
   await restart(app);
   expect(await statuses('bob', files)).toEqual(['ready', 'ready', 'ready']);
+});
+
+it('serves the files of a newer row from Postgres in the fields that it declares', async () => {
+  const appOf = (options: object) =>
+    defineApp({
+      topics: [topic('rows', { keep: 'latest', partitions: 1, files: ['photo'], ...options })],
+      authenticate: (_, { token }) => ({ id: token! }),
+      rooms: { 'team/:id': { read: () => true } },
+    });
+  const { world, run, server, restart, newFile, upload, statuses } = await startAttachments(
+    appOf({ version: 2, migrate: { 2: { remove: ['old'] } } }),
+  );
+  const [photo, other] = [newFile('ann'), newFile('ann')];
+  await run(server().room(ROOM).publish('rows', { key: 'a', value: { photo, other } }));
+  for (const file of [photo, other]) await run(upload('ann', file));
+  const { cluster } = startClient(world.environment, 'database', 'database');
+  async function rewriteAsOfDatabase(): Promise<void> {
+    const all = { topic: 'rows', from: { at: 'earliest' }, until: { at: 'latest' } } as const;
+    const table = { key: 'odradek.table', value: utf8Encode('rows') };
+    for await (const records of readTopic(cluster, all))
+      for (const { key, value, headers } of records)
+        await new Producer(cluster).send('rows', { key, value, headers: [...headers, table] });
+  }
+  await run(rewriteAsOfDatabase());
+  await restart(appOf({}));
+  expect(await statuses('bob', [photo, other])).toEqual(['ready', 'unknown']);
 });

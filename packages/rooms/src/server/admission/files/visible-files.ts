@@ -116,7 +116,7 @@ export class FileSearch {
     // Only a newer version knows its fields. It has refused references in undeclared ones, unless a database wrote them.
     const isVouchedFor =
       isNewer(table, shown) && declaresFiles(table) && !this.#mayBeOfDatabase(shown);
-    const value = isVouchedFor ? shown.value : liftedValues.get(shown);
+    const value = isNewer(table, shown) ? shown.value : liftedValues.get(shown);
     for (const { file, key, path } of referencesIn(value, idInFileKey(this.#question.key))) {
       if (key !== this.#question.key) continue;
       if (isVouchedFor || table.files?.includes(path))
