@@ -38,6 +38,7 @@ import { StatusWatch } from './status-watch.ts';
 import { SMALL_BYTES_MAX, Turns } from './turns.ts';
 import { UploadList } from './upload-list.ts';
 import { Uploader } from './uploader.ts';
+import { Wanted } from './wanted.ts';
 
 const BUDGET_BYTES = 256 * 2 ** 20;
 const BUDGET_BYTES_IN_MEMORY = 32 * 2 ** 20;
@@ -62,6 +63,7 @@ export class DeviceFiles implements FilesPart {
   readonly #drafts: Drafts;
   readonly #uploader: Uploader;
   readonly #review: Review;
+  readonly #wanted: Wanted;
   readonly #changes: RecentChanges;
   /** A storage fails for a moment while the browser clears it. */
   readonly #loading: Job;
@@ -84,7 +86,8 @@ export class DeviceFiles implements FilesPart {
     this.uploads = new UploadList(context);
     this.#drafts = new Drafts(context, watch);
     this.#uploader = new Uploader(context, this.space);
-    this.#review = new Review(context, watch, this.space);
+    this.#wanted = new Wanted(context, (file) => this.obtain(file, 'keep'));
+    this.#review = new Review(context, watch, this.space, this.#wanted);
     this.#context = {
       ...context,
       watch,
@@ -159,7 +162,9 @@ export class DeviceFiles implements FilesPart {
   async discard({ path }: RoomFile): Promise<boolean> {
     // This waits until the writes of earlier calls are stored.
     await this.#front.publisher.unsent();
-    return this.#drafts.discard(path, this.#closed);
+    const isDiscarded = await this.#drafts.discard(path, this.#closed);
+    if (isDiscarded) await this.#wanted.forget(path);
+    return isDiscarded;
   }
 
   async flush(options?: WaitOptions, room?: string): Promise<void> {
