@@ -63,9 +63,17 @@ const BUGS: readonly RoomEdit[] = [
     replace: 'if (!PLANTED) await folder.deleteBytes();',
   },
   {
+    name: 'files.erasure.offlineDevice',
+    what: 'a device that was offline during an erasure keeps its copy when it connects',
+    seed: 1,
+    file: 'packages/rooms/src/client/files/review.ts',
+    find: 'this.#allDueMs = nowMs;\n    this.#recoveredMs =',
+    replace: 'if (!PLANTED) this.#allDueMs = nowMs;\n    this.#recoveredMs =',
+  },
+  {
     name: 'files.collection.neverFinished',
     what: 'the bytes of a retired file stay',
-    seed: 1,
+    seed: 7,
     file: `${SERVER}/files/collector/sweep.ts`,
     find: 'if (!retirement.canWait)',
     replace: 'if (!PLANTED && !retirement.canWait)',

@@ -5,6 +5,7 @@ import { check, labelOf } from './checks.ts';
 import { isSurely, nameOf, type File, type Item } from './model.ts';
 import { bodyOf } from './requests.ts';
 import type { Operation, Step } from './site.ts';
+import { reconnect } from './transfers.ts';
 import { anyOf, newFile, textOf } from './values.ts';
 import { asServer } from './writes.ts';
 
@@ -187,8 +188,32 @@ const erasing =
     return `${erasure.text}, ${course}`;
   };
 
+/** Chance alone seldom erases a file of which an offline device has a copy. */
+async function eraseWhileOffline(step: Step): Promise<string> {
+  const { site, random, device, room } = step;
+  const { model, world } = site;
+  if (model.banned.delete(`${device.user} ${room}`))
+    await world.result(site.anyServer().recheck({ user: device.user }));
+  for (const it of site.devices) if (!it.isOnline) await reconnect({ ...step, device: it });
+  const owner = random.pick(site.devices);
+  const file = await newFile({ ...step, device: owner }, 'requests');
+  const value = { photo: file.ref };
+  const event = await asServer(site, { room, table: 'events', key: '', value }, owner.user);
+  await world.result(site.requestsOf(owner.user).append(file, 0, bodyOf(file.bytes)));
+  file.statuses = ['ready'];
+  file.mayHaveBytes = true;
+  await world.result(device.read(file));
+  await world.until(() => device.hasCopyOf(file));
+  device.setOnline(false);
+  const plan = random.pick([ofRoom, ofEvent, ofAuthor]);
+  const text = await erasing((it) => plan(it, event))({ ...step, device: owner });
+  await reconnect(step);
+  return `${labelOf(file)}: ${text}`;
+}
+
 export const ERASURES: Record<string, Operation> = {
   'the room is deleted': [2, erasing(ofRoom)],
   'an event is erased': [4, erasing(ofEvent)],
   'is erased': [2, erasing(ofAuthor)],
+  'is offline during an erasure': [0, eraseWhileOffline],
 };

@@ -20,6 +20,7 @@ export const ENTRIES: readonly string[] = [
   ...['ready', 'pending', 'gone', 'hidden', 'collected'].map((it) => `${it} file`),
   ...['set', 'update', 'move'].map((it) => `accepted ${it}`),
   ...['upload', 'erased copy', 'hidden copy'].map((it) => `${it} of a device`),
+  'erased copy of a device that reconnects',
   'refused reference',
   'offline write',
   'resumed upload',
@@ -49,6 +50,7 @@ export async function runSeed({
     ...Array<string>(FIRST_WRITES).fill('server code writes'),
     ...Array.from({ length: STEPS }, () => random.pick(weighted)),
     'unused files are collected',
+    'is offline during an erasure',
   ];
   const lines: string[] = [site.layout];
   try {

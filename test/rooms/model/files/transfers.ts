@@ -117,7 +117,7 @@ export async function reconnect(step: Step): Promise<string> {
       !device.hasCopyOf(file),
       `The device of ${user} keeps ${labelOf(file)}`,
     );
-    site.count(isErased ? 'erased copy of a device' : 'hidden copy of a device');
+    site.count(isErased ? 'erased copy of a device that reconnects' : 'hidden copy of a device');
   }
   return outcomes;
 }
