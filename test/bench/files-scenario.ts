@@ -1,6 +1,7 @@
 /**
  * Uploads a file of 1 GB in one request and downloads it again, beside a bare stream of Node to and from a file. Servers may
  * use all cores, because they all write on other threads. Each is new, and has moved only a file of one block before.
+ * With BENCH_PERF=1, it also prints a profile of each transfer.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -17,6 +18,7 @@ import {
 import { residentBytesOf, watchMemory } from '../support/resident-memory.ts';
 import type { ServerKind } from './file-server.ts';
 import { compare, inOwnFolder, type Context, type Measurement } from './measurement.ts';
+import { profileOf } from './native-profile.ts';
 import { cpuMs, start, untilResting } from './processes.ts';
 
 const KINDS: readonly ServerKind[] = ['bare stream', 'bare with SHA-256', 'Odradek'];
@@ -50,7 +52,7 @@ export async function files(context: Context): Promise<Measurement[]> {
   );
 }
 
-async function measure({ tools, folder }: Context, kind: ServerKind): Promise<Sample> {
+async function measure({ tools, folder, progress }: Context, kind: ServerKind): Promise<Sample> {
   const block = randomBytes(BLOCK_BYTES);
   const small = fileOf(block, 1);
   const large = fileOf(block, BLOCKS);
@@ -60,10 +62,17 @@ async function measure({ tools, folder }: Context, kind: ServerKind): Promise<Sa
   });
   const base = `http://127.0.0.1:${server.ready}/bus/files`;
   const pid = server.process.pid!;
-  const speedOf = async (transfer: () => Promise<void>): Promise<number> => {
-    const startMs = performance.now();
-    await transfer();
-    return Math.round(large.size / 1000 / (performance.now() - startMs));
+  const speedOf = async (figure: Figure, transfer: () => Promise<void>): Promise<number> => {
+    let tookMs = 0;
+    const timed = async (): Promise<void> => {
+      const startMs = performance.now();
+      await transfer();
+      tookMs = performance.now() - startMs;
+    };
+    if (process.env['BENCH_PERF'])
+      progress(`   ${kind}, ${figure}: ${await profileOf(pid, folder, timed)}`);
+    else await timed();
+    return Math.round(large.size / 1000 / tookMs);
   };
   try {
     await send(base, small, block);
@@ -71,11 +80,11 @@ async function measure({ tools, folder }: Context, kind: ServerKind): Promise<Sa
     await untilResting(pid);
     const before = { bytes: residentBytesOf(pid), cpuMs: cpuMs(pid) };
     const watch = watchMemory(pid);
-    const upload = await speedOf(() => send(base, large, block));
-    // A device checks the hash itself. For any other reader, such as a video element, the server does.
-    const download = await speedOf(() => receive(base, large, '?unchecked'));
+    const upload = await speedOf('upload', () => send(base, large, block));
+    // A device checks the hash itself. For any other reader, such as a video element, the server checks.
+    const download = await speedOf('download', () => receive(base, large, '?unchecked'));
     const cpu = cpuMs(pid) - before.cpuMs;
-    const checked = await speedOf(() => receive(base, large, ''));
+    const checked = await speedOf('checked', () => receive(base, large, ''));
     const memory = Math.round((watch.stop() - before.bytes) / 1e6);
     const both = Math.round(2 / (1 / upload + 1 / download));
     return { upload, download, checked, both, memory, cpu };

@@ -1,4 +1,5 @@
 /** A server uses the index of files and the claim that their first version has stored. */
+import { crc32cJs } from '@odradek/protocol';
 import { createFileContents } from '@odradek/rooms/file-contents';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import * as rooms from 'odradek/rooms';
@@ -50,7 +51,7 @@ it('reinstates a retired file of 9711f5ea, and erases the file of its erased eve
   const app = appOf(rooms);
   const blobs = createMemoryBlobStore(Date.now);
   for (const [key, bytes] of objects) await blobs.put(key, [Uint8Array.from(bytes)]);
-  const contents = createFileContents({ blobs, appName: app.name });
+  const contents = createFileContents({ blobs, appName: app.name, crc32c: crc32cJs });
   expect(await contents.statusOf('a', retired)).toBe('pending');
   expect(await contents.statusOf('a', erased)).toBe('ready');
   await contents.reinstate('a', retired.id);

@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { BlobStore } from '@odradek/ports';
 import { seededRandom } from '@odradek/ports/testing';
+import { crc32cJs } from '@odradek/protocol';
 import { FileError, createFileContents, type FileContents } from '@odradek/rooms/file-contents';
 import { createMemoryBlobStore } from '@odradek/storage/blobs/memory';
 import { expect, it } from 'vitest';
@@ -33,7 +34,7 @@ function start() {
         yield* store.list(prefix);
       },
     };
-    return createFileContents({ blobs, appName: 'app', subtleCrypto });
+    return createFileContents({ blobs, appName: 'app', crc32c: crc32cJs, subtleCrypto });
   };
   const kinds = (): string[] =>
     [...store.objects.keys()].map((key) => key.split('/').at(-1)!.split('-')[0]!).toSorted();

@@ -1,4 +1,5 @@
 /** Tests in virtual time, on two servers, all that waits for the bytes of a file. */
+import { crc32cJs } from '@odradek/protocol';
 import { defineApp, topic, type FileRef } from '@odradek/rooms';
 import type { App } from '@odradek/rooms/app';
 import { createFileContents } from '@odradek/rooms/file-contents';
@@ -91,7 +92,7 @@ describe.each([false, true])('a handler, with peers: %s', (hasPeers) => {
     await write('photo', [file]);
     await world.wait(5000);
     for (const node of world.servers) node.kill();
-    await createFileContents({ blobs: world.blobs, appName: 'app' }).append(
+    await createFileContents({ blobs: world.blobs, appName: 'app', crc32c: crc32cJs }).append(
       'a',
       file,
       0,

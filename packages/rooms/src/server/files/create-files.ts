@@ -23,8 +23,8 @@ export function createFiles(
   channel: ControlChannel,
 ): Files {
   const blobs = options.blobs!;
-  const { subtleCrypto } = services.cluster.host;
-  const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
+  const { crc32c, subtleCrypto } = services.cluster.host;
+  const contents = createFileContents({ blobs, appName: services.app.name, crc32c, subtleCrypto });
   const claims = new StoreClaims(services, blobs, options.blobsPlace?.restoredMs);
   const renewals = new Renewals(services, claims);
   contents.onArrival(() => renewals.noteNewFile());

@@ -2,6 +2,7 @@
 import { hash, subtle } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
+import { createNodeCrc32c } from '@odradek/node';
 import { isFolder, openStoreForCommand } from '@odradek/node/files';
 import { createFileContents, type FileContents } from '@odradek/rooms/file-contents';
 import type { RoomOperator } from '@odradek/rooms/operator';
@@ -49,7 +50,7 @@ export async function openContents(
     throw new Error(
       `${location} is not the store that the app's servers have at ${oneLine(label.location)}`,
     );
-  return createFileContents({ blobs, appName, subtleCrypto: subtle });
+  return createFileContents({ blobs, appName, crc32c: createNodeCrc32c(), subtleCrypto: subtle });
 }
 
 export async function conditionOf(

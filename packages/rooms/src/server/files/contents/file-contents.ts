@@ -1,11 +1,11 @@
 /** Keeps each file as parts that never change, and a manifest that names them once they are verified. */
 import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
-import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
+import type { BlobStore, ByteRange, Crc32c, SubtleCryptoLike } from '@odradek/ports';
 import { BLOCK_BYTES, fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
-import { readChecked, type HashPieces } from './checked-read.ts';
+import { readChecked, type BlockChecks } from './checked-read.ts';
 import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import {
@@ -21,11 +21,12 @@ import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
 import { hasAll, progressOf, type Progress } from './progress.ts';
 import { recover, reinstate, retire } from './retirement.ts';
 import { storedFiles } from './stored-files.ts';
-import { Upload, putPart } from './upload.ts';
+import { Upload, putPart, type Hashes } from './upload.ts';
 
 export interface FileContentsOptions {
   readonly blobs: BlobStore;
   readonly appName: string;
+  readonly crc32c: Crc32c;
   /** Without it, hashing is many times slower, and holds up the thread. */
   readonly subtleCrypto?: Pick<SubtleCryptoLike, 'digest'> | undefined;
 }
@@ -34,7 +35,7 @@ export interface FileContentsOptions {
 const HASHES_AT_ONCE = 2;
 
 export function createFileContents(options: FileContentsOptions): FileContents {
-  const { blobs, appName, subtleCrypto } = options;
+  const { blobs, appName, crc32c, subtleCrypto } = options;
   const hashing = new Turns(HASHES_AT_ONCE);
   const sha256: Sha256 = async (bytes) =>
     subtleCrypto
@@ -42,7 +43,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       : portableSha256(bytes);
   // All downloads share this buffer, because `digest` copies its input before it returns.
   let joined: Uint8Array<ArrayBuffer> | undefined;
-  const hashPieces: HashPieces = (pieces) =>
+  const hashPieces: BlockChecks['hashPieces'] = (pieces) =>
     hashing.run(undefined, async () => {
       joined ??= new Uint8Array(BLOCK_BYTES);
       let length = 0;
@@ -55,6 +56,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
         ? new Uint8Array(await subtleCrypto.digest('SHA-256', block))
         : portableSha256(block);
     });
+  const hashes: Hashes & BlockChecks = { sha256, crc32c, hashPieces };
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
   const listeners = new Set<(room: string, key: string) => void>();
@@ -74,7 +76,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const progress = await progressIn(folder, file);
       if (offset !== progress.offset)
         throw new FileError('Conflict', `the upload is at offset ${progress.offset}`);
-      const state = await new Upload(folder, file, progress, sha256).run(body);
+      const state = await new Upload(folder, file, progress, hashes).run(body);
       if (state.status === 'ready')
         for (const listener of listeners) listener(room, fileKeyOf(file));
       return state;
@@ -83,7 +85,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
-    write: async (room, file, body) => write(folderOf(room, file.id), file, body, sha256),
+    write: async (room, file, body) => write(folderOf(room, file.id), file, body, hashes),
     async read(room, file, range = { start: 0, end: file.size }, check = 'hashes') {
       const { start, end } = range;
       if (![start, end].every(Number.isInteger) || start < 0 || start > end || end > file.size)
@@ -91,7 +93,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const folder = folderOf(room, file.id);
       const standing = await standingOf(folder, file);
       if (standing.status !== 'ready') return undefined;
-      return read(folder, standing.parts, range, check === 'hashes' ? hashPieces : undefined);
+      return read(folder, standing.parts, range, check === 'hashes' ? hashes : undefined);
     },
     list(room) {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
@@ -142,12 +144,12 @@ async function write(
   folder: FileFolder,
   { id, name, type }: Pick<FileRef, 'id' | 'name' | 'type'>,
   body: AsyncIterable<Uint8Array>,
-  sha256: Sha256,
+  { sha256, crc32c }: Hashes,
 ): Promise<FileRef> {
   const parts: Part[] = [];
   const digests: Uint8Array[] = [];
   const store = async (cut: Cut): Promise<void> => {
-    parts.push(await putPart(folder, WRITTEN, cut));
+    parts.push(await putPart(folder, WRITTEN, cut, crc32c));
     digests.push(...cut.digests);
     if (await folder.isGone()) throw fileIsGone();
   };
@@ -173,7 +175,7 @@ async function* read(
   folder: FileFolder,
   parts: readonly Part[],
   range: ByteRange,
-  hash: HashPieces | undefined,
+  checks: BlockChecks | undefined,
 ): AsyncIterable<Uint8Array> {
   let offset = range.start;
   for (const part of parts) {
@@ -181,7 +183,9 @@ async function* read(
     if (offset < part.start) break;
     if (offset >= end) continue;
     const within = { start: offset - part.start, end: end - part.start };
-    const chunks = hash ? readChecked(folder, part, within, hash) : await folder.get(part, within);
+    const chunks = checks
+      ? readChecked(folder, part, within, checks)
+      : await folder.get(part, within);
     for await (const chunk of chunks ?? []) {
       offset += chunk.length;
       yield chunk;

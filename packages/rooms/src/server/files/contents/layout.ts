@@ -7,14 +7,14 @@ import { isFileId, type FileRef } from '../../../files/reference.ts';
 export const PART_BYTES: number = 4 * BLOCK_BYTES;
 export const DIGEST_BYTES = 32;
 
-/** Has the bytes from `start` to `end`, followed by the digests of their blocks. */
+/** Has the bytes from `start` to `end`, followed by the digests of their blocks, and since format 2 by their checksums. */
 export interface Part {
   readonly kind: 'part';
   readonly tag: string;
   readonly attempt: number;
   readonly start: number;
   readonly end: number;
-  /** It is in the key, so writing a part again never changes its bytes. */
+  /** It is in the key, so writing a part again never changes the file's bytes. */
   readonly hash: string;
 }
 

@@ -2,9 +2,11 @@
  * Adds the bytes of one request to a file. There is no lock. Whoever completes, rejects or erases a file first writes an
  * object that says so, and then looks for those of the others. So of two that race, at least one sees the other.
  */
+import type { Crc32c } from '@odradek/ports';
 import { BLOCK_BYTES, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { StoredState } from '../api.ts';
+import { encodeChecksums } from './checksums.ts';
 import { FileError } from './errors.ts';
 import type { FileFolder } from './file-folder.ts';
 import { DIGEST_BYTES, PART_BYTES, tagOf, type Part } from './layout.ts';
@@ -18,13 +20,19 @@ const DIGESTS = { start: PART_BYTES, end: PART_BYTES + (PART_BYTES / BLOCK_BYTES
 const overtaken = (): FileError =>
   new FileError('Conflict', 'another request has changed the upload: ask for its offset');
 
+export interface Hashes {
+  readonly sha256: Sha256;
+  readonly crc32c: Crc32c;
+}
+
 export async function putPart(
   folder: FileFolder,
   { tag, attempt }: Pick<Part, 'tag' | 'attempt'>,
   { start, end, blocks, digests }: Cut,
+  crc32c: Crc32c,
 ): Promise<Part> {
   const part: Part = { kind: 'part', tag, attempt, start, end, hash: hashOfBlocks(digests) };
-  await folder.put(part, [...blocks, ...digests]);
+  await folder.put(part, [...blocks, ...digests, encodeChecksums(crc32c, part, blocks)]);
   return part;
 }
 
@@ -34,15 +42,17 @@ export class Upload {
   readonly #content: Content;
   readonly #before: Progress;
   readonly #cutter: PartCutter;
+  readonly #crc32c: Crc32c;
   /** Of what this request has stored. */
   readonly #parts: Part[] = [];
   readonly #digests: Uint8Array[] = [];
 
-  constructor(folder: FileFolder, file: FileRef, before: Progress, sha256: Sha256) {
+  constructor(folder: FileFolder, file: FileRef, before: Progress, { sha256, crc32c }: Hashes) {
     this.#folder = folder;
     this.#hash = file.hash;
     this.#content = { tag: tagOf(file), size: file.size };
     this.#before = before;
+    this.#crc32c = crc32c;
     this.#cutter = new PartCutter({
       start: before.parts.length * PART_BYTES,
       size: file.size,
@@ -97,7 +107,7 @@ export class Upload {
 
   async #put(cut: Cut): Promise<void> {
     const place = { tag: this.#content.tag, attempt: this.#before.attempt };
-    this.#parts.push(await putPart(this.#folder, place, cut));
+    this.#parts.push(await putPart(this.#folder, place, cut, this.#crc32c));
     this.#digests.push(...cut.digests);
   }
 
