@@ -81,6 +81,53 @@ it.each([0, 1, 4 * MIB, 13 * MIB + 1])('writes, appends and reads %i bytes', asy
   }
 });
 
+/** A server whose store takes the second part of a file before the first, and then calls `onFirst`. */
+function reordering(onFirst: () => void = () => {}) {
+  const store = createMemoryBlobStore(() => 5);
+  let onSecond = (): void => {};
+  const blobs: BlobStore = {
+    ...store,
+    async put(key, chunks) {
+      if (key.includes(`-0-0-${4 * MIB}-`)) {
+        await new Promise<void>((resolve) => (onSecond = resolve));
+        onFirst();
+      }
+      await store.put(key, chunks);
+      if (key.includes(`-0-${4 * MIB}-${8 * MIB}-`)) void turn().then(() => onSecond());
+    },
+  };
+  const options = { appName: 'app', crc32c: crc32cJs, subtleCrypto };
+  return {
+    store,
+    contents: createFileContents({ ...options, blobs }),
+    other: createFileContents({ ...options, blobs: store }),
+  };
+}
+
+it('stores two parts at once, in any order, for one upload after the other', async () => {
+  const { contents } = reordering();
+  const own = noise(13 * MIB);
+  const expected = referenceTo(own);
+  expect(await contents.write('a', expected, bodyOf(own))).toEqual(expected);
+  expect(await contents.append('b', expected, 0, bodyOf(own))).toEqual({ status: 'ready' });
+  for (const room of ['a', 'b'])
+    expect(own.equals(await bytesIn(await contents.read(room, expected)))).toBe(true);
+});
+
+it('goes on at a part that has failed after a later one was stored', async () => {
+  const { contents, other, store } = reordering(() => {
+    throw new Error('refused');
+  });
+  const own = noise(21 * MIB);
+  const expected = referenceTo(own);
+  await expect(contents.write('a', expected, bodyOf(own))).rejects.toThrow('refused');
+  expect([...store.objects.keys()]).toEqual([]);
+  await expect(contents.append('b', expected, 0, bodyOf(own))).rejects.toThrow('refused');
+  expect(await other.stateOf('b', expected)).toEqual({ status: 'pending', offset: 0 });
+  expect(await other.append('b', expected, 0, bodyOf(own))).toEqual({ status: 'ready' });
+  expect(own.equals(await bytesIn(await other.read('b', expected)))).toBe(true);
+});
+
 it('keeps few objects for many tiny requests, and for many wrong ones', async () => {
   const { contents, kinds } = start();
   const small = referenceTo(noise(100));

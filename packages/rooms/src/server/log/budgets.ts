@@ -7,7 +7,7 @@ export interface RoomBudgets {
   readonly chunkBytes?: number;
   /** For the unanswered writes of the app's server code. 64 MiB by default. */
   readonly serverWriteBytes?: number;
-  /** How many uploads may run at once. Each needs up to 8 MiB. 64 by default. */
+  /** How many uploads may run at once. Each needs up to 8 MiB, and one of them 12 MiB. 64 by default. */
   readonly uploads?: number;
   /** How many downloads may run at once. 512 by default. */
   readonly downloads?: number;

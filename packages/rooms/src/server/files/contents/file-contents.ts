@@ -10,6 +10,7 @@ import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import {
   GONE,
+  PART_BYTES,
   WRITTEN,
   prefixOfApp,
   prefixOfFile,
@@ -21,7 +22,7 @@ import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
 import { hasAll, progressOf, type Progress } from './progress.ts';
 import { recover, reinstate, retire } from './retirement.ts';
 import { storedFiles } from './stored-files.ts';
-import { Upload, putPart, type Hashes } from './upload.ts';
+import { Upload, putPart, type UploadTools } from './upload.ts';
 
 export interface FileContentsOptions {
   readonly blobs: BlobStore;
@@ -56,7 +57,8 @@ export function createFileContents(options: FileContentsOptions): FileContents {
         ? new Uint8Array(await subtleCrypto.digest('SHA-256', block))
         : portableSha256(block);
     });
-  const hashes: Hashes & BlockChecks = { sha256, crc32c, hashPieces };
+  const tools: UploadTools = { sha256, crc32c, secondLane: {} };
+  const checks: BlockChecks = { crc32c, hashPieces };
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
   const listeners = new Set<(room: string, key: string) => void>();
@@ -76,7 +78,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const progress = await progressIn(folder, file);
       if (offset !== progress.offset)
         throw new FileError('Conflict', `the upload is at offset ${progress.offset}`);
-      const state = await new Upload(folder, file, progress, hashes).run(body);
+      const state = await new Upload(folder, file, progress, tools).run(body);
       if (state.status === 'ready')
         for (const listener of listeners) listener(room, fileKeyOf(file));
       return state;
@@ -85,7 +87,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
-    write: async (room, file, body) => write(folderOf(room, file.id), file, body, hashes),
+    write: async (room, file, body) => write(folderOf(room, file.id), file, body, tools),
     async read(room, file, range = { start: 0, end: file.size }, check = 'hashes') {
       const { start, end } = range;
       if (![start, end].every(Number.isInteger) || start < 0 || start > end || end > file.size)
@@ -93,7 +95,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const folder = folderOf(room, file.id);
       const standing = await standingOf(folder, file);
       if (standing.status !== 'ready') return undefined;
-      return read(folder, standing.parts, range, check === 'hashes' ? hashes : undefined);
+      return read(folder, standing.parts, range, check === 'hashes' ? checks : undefined);
     },
     list(room) {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
@@ -144,22 +146,23 @@ async function write(
   folder: FileFolder,
   { id, name, type }: Pick<FileRef, 'id' | 'name' | 'type'>,
   body: AsyncIterable<Uint8Array>,
-  { sha256, crc32c }: Hashes,
+  { crc32c, ...tools }: UploadTools,
 ): Promise<FileRef> {
   const parts: Part[] = [];
-  const digests: Uint8Array[] = [];
+  const digests: (readonly Uint8Array[])[] = [];
   const store = async (cut: Cut): Promise<void> => {
-    parts.push(await putPart(folder, WRITTEN, cut, crc32c));
-    digests.push(...cut.digests);
+    const index = cut.start / PART_BYTES;
+    parts[index] = await putPart(folder, WRITTEN, cut, crc32c);
+    digests[index] = cut.digests;
     if (await folder.isGone()) throw fileIsGone();
   };
-  const cutter = new PartCutter({ start: 0, size: Infinity, sha256, store });
+  const cutter = new PartCutter({ start: 0, size: Infinity, ...tools, store });
   try {
     // Nothing is awaited before this. A stream of Node that fails without a reader ends the process.
     for await (const chunk of body) await cutter.add(chunk);
     const rest = await cutter.finish();
     if (rest.end > rest.start) await store(rest);
-    const file = { id, name, type, size: rest.end, hash: hashOfBlocks(digests) };
+    const file = { id, name, type, size: rest.end, hash: hashOfBlocks(digests.flat()) };
     await folder.putManifest(tagOf(file), parts);
     if ((await folder.isGone()) || !hasAll(await folder.entries(), parts)) throw fileIsGone();
     return file;

@@ -4,6 +4,14 @@ import { PART_BYTES } from './layout.ts';
 
 export type Sha256 = (bytes: Uint8Array<ArrayBuffer>) => Promise<Uint8Array>;
 
+/**
+ * Storing a part is mostly waiting, so a fast upload gains by storing two at once. That takes the memory of a further part, and
+ * gains nothing once several uploads keep the server busy. So a server has one such lane, which one cutter holds at a time.
+ */
+export interface SecondLane {
+  holder?: PartCutter | undefined;
+}
+
 /** The content of a part. */
 export interface Cut {
   readonly start: number;
@@ -18,7 +26,8 @@ export interface CutterOptions {
   /** Of the whole file, or Infinity. The part that ends there is left for `finish`. */
   readonly size: number;
   readonly sha256: Sha256;
-  /** The blocks are used again when it has resolved. */
+  readonly secondLane: SecondLane;
+  /** Calls can overlap, and end in any order. The blocks are used again when it has resolved. */
   readonly store: (cut: Cut) => Promise<void>;
 }
 
@@ -31,7 +40,9 @@ export class PartCutter {
   readonly #digests: Promise<Uint8Array>[] = [];
   #open: Uint8Array<ArrayBuffer> | undefined;
   #start: number;
-  #storing: Promise<void> | undefined;
+  /** The last two parts, in the order of the file. */
+  #storing: readonly (Promise<void> | undefined)[] = [];
+  #unstoredParts = 0;
 
   constructor(options: CutterOptions) {
     this.#options = options;
@@ -50,17 +61,18 @@ export class PartCutter {
       at += piece.length;
       this.offset += piece.length;
       if (this.offset % BLOCK_BYTES === 0) this.#closeBlock(this.#open);
-      if (this.offset % PART_BYTES === 0 && this.offset < size) {
-        await this.#storing;
-        this.#storing = awaitedLater(this.#store());
-      }
+      if (this.offset % PART_BYTES === 0 && this.offset < size) await this.#beginStoring();
     }
   }
 
   /** Waits until the whole parts are stored, and returns the rest, which may be empty. */
   async finish(): Promise<Cut> {
     if (this.#open) this.#closeBlock(this.#open.subarray(0, this.offset % BLOCK_BYTES));
-    await this.#storing;
+    // The caller cleans up after a failure, and no part may arrive behind that.
+    await Promise.allSettled(this.#storing);
+    const { secondLane } = this.#options;
+    if (secondLane.holder === this) secondLane.holder = undefined;
+    await Promise.all(this.#storing);
     return this.#cut();
   }
 
@@ -70,9 +82,20 @@ export class PartCutter {
     this.#digests.push(awaitedLater(this.#options.sha256(block)));
   }
 
+  async #beginStoring(): Promise<void> {
+    const { secondLane } = this.#options;
+    if (this.#unstoredParts > 0) secondLane.holder ??= this;
+    // No part begins more than one ahead of an unfinished one. That bounds what is sent again after a crash.
+    await this.#storing[0];
+    if (secondLane.holder !== this) await this.#storing[1];
+    this.#storing = [this.#storing[1], awaitedLater(this.#store())];
+  }
+
   async #store(): Promise<void> {
+    this.#unstoredParts++;
     const cut = await this.#cut();
     await this.#options.store(cut);
+    this.#unstoredParts--;
     this.#spare.push(...cut.blocks);
   }
 

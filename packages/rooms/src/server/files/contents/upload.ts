@@ -10,7 +10,7 @@ import { encodeChecksums } from './checksums.ts';
 import { FileError } from './errors.ts';
 import type { FileFolder } from './file-folder.ts';
 import { DIGEST_BYTES, PART_BYTES, tagOf, type Part } from './layout.ts';
-import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
+import { PartCutter, type Cut, type CutterOptions } from './part-cutter.ts';
 import { attemptOf, hasAll, progressOf, wasteOf, type Content, type Progress } from './progress.ts';
 
 /** Cloudflare allows a request six connections. */
@@ -20,8 +20,8 @@ const DIGESTS = { start: PART_BYTES, end: PART_BYTES + (PART_BYTES / BLOCK_BYTES
 const overtaken = (): FileError =>
   new FileError('Conflict', 'another request has changed the upload: ask for its offset');
 
-export interface Hashes {
-  readonly sha256: Sha256;
+/** What all uploads of a server share. */
+export interface UploadTools extends Pick<CutterOptions, 'sha256' | 'secondLane'> {
   readonly crc32c: Crc32c;
 }
 
@@ -43,11 +43,16 @@ export class Upload {
   readonly #before: Progress;
   readonly #cutter: PartCutter;
   readonly #crc32c: Crc32c;
-  /** Of what this request has stored. */
+  /** Of what this request has stored, in the order of the file. */
   readonly #parts: Part[] = [];
-  readonly #digests: Uint8Array[] = [];
+  readonly #digests: (readonly Uint8Array[])[] = [];
 
-  constructor(folder: FileFolder, file: FileRef, before: Progress, { sha256, crc32c }: Hashes) {
+  constructor(
+    folder: FileFolder,
+    file: FileRef,
+    before: Progress,
+    { crc32c, ...tools }: UploadTools,
+  ) {
     this.#folder = folder;
     this.#hash = file.hash;
     this.#content = { tag: tagOf(file), size: file.size };
@@ -56,7 +61,7 @@ export class Upload {
     this.#cutter = new PartCutter({
       start: before.parts.length * PART_BYTES,
       size: file.size,
-      sha256,
+      ...tools,
       store: async (cut) => {
         await this.#put(cut);
         if (await folder.isGone()) throw overtaken();
@@ -107,15 +112,16 @@ export class Upload {
 
   async #put(cut: Cut): Promise<void> {
     const place = { tag: this.#content.tag, attempt: this.#before.attempt };
-    this.#parts.push(await putPart(this.#folder, place, cut, this.#crc32c));
-    this.#digests.push(...cut.digests);
+    const index = cut.start / PART_BYTES - this.#before.parts.length;
+    this.#parts[index] = await putPart(this.#folder, place, cut, this.#crc32c);
+    this.#digests[index] = cut.digests;
   }
 
   async #complete(last: Cut): Promise<void> {
     const folder = this.#folder;
     const { tag } = this.#content;
     const { attempt } = this.#before;
-    const digests = [...(await this.#earlierDigests()), ...this.#digests, ...last.digests];
+    const digests = [...(await this.#earlierDigests()), ...this.#digests.flat(), ...last.digests];
     if (hashOfBlocks(digests) !== this.#hash) {
       await folder.put({ kind: 'rejected', tag, attempt });
       throw new FileError('Mismatch', "the bytes do not fit the file's hash: begin again");
