@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -24,6 +24,7 @@ import { makeFileClaims } from './postponed-files/make-claims.mjs';
 import { makePostponedFiles } from './postponed-files/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
+import { makeFileChecksums } from './file-checksums/make.mjs';
 import { makeFileIndex } from './file-index/make.mjs';
 import { makeLostFiles } from './file-index/make-lost.mjs';
 import { makeFileRemovals } from './file-index/make-removals.mjs';
@@ -202,6 +203,7 @@ const MAKERS = {
   'listed-files': () => makePostponedFiles(runProgram, ['ann', 'cy', 'dan']),
   'operator-edits': () => makeOperatorEdits(runProgram),
   'file-claims': () => makeFileClaims(runProgram),
+  'file-checksums': () => makeFileChecksums(runProgram),
 
   /** The order 1 has a timer, a running promise, a child and tagged values, and is in a checkpoint. The order 2 is newer. */
   async actors() {
