@@ -23,8 +23,8 @@ export function createFiles(
   channel: ControlChannel,
 ): Files {
   const blobs = options.blobs!;
-  const { subtleCrypto } = services.cluster.host;
-  const contents = createFileContents({ blobs, appName: services.app.name, subtleCrypto });
+  const { crc32c, subtleCrypto } = services.cluster.host;
+  const contents = createFileContents({ blobs, appName: services.app.name, crc32c, subtleCrypto });
   const isShared = options.blobsPlace?.isShared ?? false;
   const claim = new ClaimKeeper(services, new StoreClaims(services, blobs, isShared), isShared);
   contents.onArrival(() => claim.noteNewFile());

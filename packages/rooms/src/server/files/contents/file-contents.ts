@@ -1,15 +1,16 @@
 /** Keeps each file as parts that never change, and a manifest that names them once they are verified. */
 import { sha256 as portableSha256 } from '@noble/hashes/sha2.js';
-import type { BlobStore, ByteRange, SubtleCryptoLike } from '@odradek/ports';
+import type { BlobStore, ByteRange, Crc32c, SubtleCryptoLike } from '@odradek/ports';
 import { BLOCK_BYTES, fileKeyOf, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
-import { readChecked, type HashPieces } from './checked-read.ts';
+import { readChecked, type BlockChecks } from './checked-read.ts';
 import { FileError, fileIsGone, isFull } from './errors.ts';
 import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import {
   GONE,
+  PART_BYTES,
   WRITTEN,
   prefixOfApp,
   prefixOfFile,
@@ -21,11 +22,12 @@ import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
 import { hasAll, progressOf, type Progress } from './progress.ts';
 import { recover, reinstate, retire } from './retirement.ts';
 import { storedFiles } from './stored-files.ts';
-import { Upload, putPart } from './upload.ts';
+import { Upload, putPart, type UploadTools } from './upload.ts';
 
 export interface FileContentsOptions {
   readonly blobs: BlobStore;
   readonly appName: string;
+  readonly crc32c: Crc32c;
   /** Without it, hashing is many times slower, and holds up the thread. */
   readonly subtleCrypto?: Pick<SubtleCryptoLike, 'digest'> | undefined;
 }
@@ -34,7 +36,7 @@ export interface FileContentsOptions {
 const HASHES_AT_ONCE = 2;
 
 export function createFileContents(options: FileContentsOptions): FileContents {
-  const { blobs, appName, subtleCrypto } = options;
+  const { blobs, appName, crc32c, subtleCrypto } = options;
   const hashing = new Turns(HASHES_AT_ONCE);
   const sha256: Sha256 = async (bytes) =>
     subtleCrypto
@@ -42,7 +44,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       : portableSha256(bytes);
   // All downloads share this buffer, because `digest` copies its input before it returns.
   let joined: Uint8Array<ArrayBuffer> | undefined;
-  const hashPieces: HashPieces = (pieces) =>
+  const hashPieces: BlockChecks['hashPieces'] = (pieces) =>
     hashing.run(undefined, async () => {
       joined ??= new Uint8Array(BLOCK_BYTES);
       let length = 0;
@@ -55,6 +57,8 @@ export function createFileContents(options: FileContentsOptions): FileContents {
         ? new Uint8Array(await subtleCrypto.digest('SHA-256', block))
         : portableSha256(block);
     });
+  const tools: UploadTools = { sha256, crc32c, secondLane: {} };
+  const checks: BlockChecks = { crc32c, hashPieces };
   const folderOf = (room: string, id: string): FileFolder =>
     new FileFolder(blobs, prefixOfFile(appName, room, id));
   const listeners = new Set<(room: string, key: string) => void>();
@@ -74,7 +78,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const progress = await progressIn(folder, file);
       if (offset !== progress.offset)
         throw new FileError('Conflict', `the upload is at offset ${progress.offset}`);
-      const state = await new Upload(folder, file, progress, sha256).run(body);
+      const state = await new Upload(folder, file, progress, tools).run(body);
       if (state.status === 'ready')
         for (const listener of listeners) listener(room, fileKeyOf(file));
       return state;
@@ -83,7 +87,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
-    write: async (room, file, body) => write(folderOf(room, file.id), file, body, sha256),
+    write: async (room, file, body) => write(folderOf(room, file.id), file, body, tools),
     async read(room, file, range = { start: 0, end: file.size }, check = 'hashes') {
       const { start, end } = range;
       if (![start, end].every(Number.isInteger) || start < 0 || start > end || end > file.size)
@@ -91,7 +95,7 @@ export function createFileContents(options: FileContentsOptions): FileContents {
       const folder = folderOf(room, file.id);
       const standing = await standingOf(folder, file);
       if (standing.status !== 'ready') return undefined;
-      return read(folder, standing.parts, range, check === 'hashes' ? hashPieces : undefined);
+      return read(folder, standing.parts, range, check === 'hashes' ? checks : undefined);
     },
     list(room) {
       const prefix = room === undefined ? prefixOfApp(appName) : prefixOfRoom(appName, room);
@@ -142,22 +146,23 @@ async function write(
   folder: FileFolder,
   { id, name, type }: Pick<FileRef, 'id' | 'name' | 'type'>,
   body: AsyncIterable<Uint8Array>,
-  sha256: Sha256,
+  { crc32c, ...tools }: UploadTools,
 ): Promise<FileRef> {
   const parts: Part[] = [];
-  const digests: Uint8Array[] = [];
+  const digests: (readonly Uint8Array[])[] = [];
   const store = async (cut: Cut): Promise<void> => {
-    parts.push(await putPart(folder, WRITTEN, cut));
-    digests.push(...cut.digests);
+    const index = cut.start / PART_BYTES;
+    parts[index] = await putPart(folder, WRITTEN, cut, crc32c);
+    digests[index] = cut.digests;
     if (await folder.isGone()) throw fileIsGone();
   };
-  const cutter = new PartCutter({ start: 0, size: Infinity, sha256, store });
+  const cutter = new PartCutter({ start: 0, size: Infinity, ...tools, store });
   try {
     // Nothing is awaited before this. A stream of Node that fails without a reader ends the process.
     for await (const chunk of body) await cutter.add(chunk);
     const rest = await cutter.finish();
     if (rest.end > rest.start) await store(rest);
-    const file = { id, name, type, size: rest.end, hash: hashOfBlocks(digests) };
+    const file = { id, name, type, size: rest.end, hash: hashOfBlocks(digests.flat()) };
     await folder.putManifest(tagOf(file), parts);
     if ((await folder.isGone()) || !hasAll(await folder.entries(), parts)) throw fileIsGone();
     return file;
@@ -173,7 +178,7 @@ async function* read(
   folder: FileFolder,
   parts: readonly Part[],
   range: ByteRange,
-  hash: HashPieces | undefined,
+  checks: BlockChecks | undefined,
 ): AsyncIterable<Uint8Array> {
   let offset = range.start;
   for (const part of parts) {
@@ -181,7 +186,9 @@ async function* read(
     if (offset < part.start) break;
     if (offset >= end) continue;
     const within = { start: offset - part.start, end: end - part.start };
-    const chunks = hash ? readChecked(folder, part, within, hash) : await folder.get(part, within);
+    const chunks = checks
+      ? readChecked(folder, part, within, checks)
+      : await folder.get(part, within);
     for await (const chunk of chunks ?? []) {
       offset += chunk.length;
       yield chunk;

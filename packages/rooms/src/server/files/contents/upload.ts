@@ -2,13 +2,15 @@
  * Adds the bytes of one request to a file. There is no lock. Whoever completes, rejects or erases a file first writes an
  * object that says so, and then looks for those of the others. So of two that race, at least one sees the other.
  */
+import type { Crc32c } from '@odradek/ports';
 import { BLOCK_BYTES, hashOfBlocks } from '../../../files/identity.ts';
 import type { FileRef } from '../../../files/reference.ts';
 import type { StoredState } from '../api.ts';
+import { encodeChecksums } from './checksums.ts';
 import { FileError } from './errors.ts';
 import type { FileFolder } from './file-folder.ts';
 import { DIGEST_BYTES, PART_BYTES, tagOf, type Part } from './layout.ts';
-import { PartCutter, type Cut, type Sha256 } from './part-cutter.ts';
+import { PartCutter, type Cut, type CutterOptions } from './part-cutter.ts';
 import { attemptOf, hasAll, progressOf, wasteOf, type Content, type Progress } from './progress.ts';
 
 /** Cloudflare allows a request six connections. */
@@ -18,13 +20,19 @@ const DIGESTS = { start: PART_BYTES, end: PART_BYTES + (PART_BYTES / BLOCK_BYTES
 const overtaken = (): FileError =>
   new FileError('Conflict', 'another request has changed the upload: ask for its offset');
 
+/** What all uploads of a server share. */
+export interface UploadTools extends Pick<CutterOptions, 'sha256' | 'secondLane'> {
+  readonly crc32c: Crc32c;
+}
+
 export async function putPart(
   folder: FileFolder,
   { tag, attempt }: Pick<Part, 'tag' | 'attempt'>,
   { start, end, blocks, digests }: Cut,
+  crc32c: Crc32c,
 ): Promise<Part> {
   const part: Part = { kind: 'part', tag, attempt, start, end, hash: hashOfBlocks(digests) };
-  await folder.put(part, [...blocks, ...digests]);
+  await folder.put(part, [...blocks, ...digests, encodeChecksums(crc32c, part, blocks)]);
   return part;
 }
 
@@ -34,19 +42,26 @@ export class Upload {
   readonly #content: Content;
   readonly #before: Progress;
   readonly #cutter: PartCutter;
-  /** Of what this request has stored. */
+  readonly #crc32c: Crc32c;
+  /** Of what this request has stored, in the order of the file. */
   readonly #parts: Part[] = [];
-  readonly #digests: Uint8Array[] = [];
+  readonly #digests: (readonly Uint8Array[])[] = [];
 
-  constructor(folder: FileFolder, file: FileRef, before: Progress, sha256: Sha256) {
+  constructor(
+    folder: FileFolder,
+    file: FileRef,
+    before: Progress,
+    { crc32c, ...tools }: UploadTools,
+  ) {
     this.#folder = folder;
     this.#hash = file.hash;
     this.#content = { tag: tagOf(file), size: file.size };
     this.#before = before;
+    this.#crc32c = crc32c;
     this.#cutter = new PartCutter({
       start: before.parts.length * PART_BYTES,
       size: file.size,
-      sha256,
+      ...tools,
       store: async (cut) => {
         await this.#put(cut);
         if (await folder.isGone()) throw overtaken();
@@ -97,15 +112,16 @@ export class Upload {
 
   async #put(cut: Cut): Promise<void> {
     const place = { tag: this.#content.tag, attempt: this.#before.attempt };
-    this.#parts.push(await putPart(this.#folder, place, cut));
-    this.#digests.push(...cut.digests);
+    const index = cut.start / PART_BYTES - this.#before.parts.length;
+    this.#parts[index] = await putPart(this.#folder, place, cut, this.#crc32c);
+    this.#digests[index] = cut.digests;
   }
 
   async #complete(last: Cut): Promise<void> {
     const folder = this.#folder;
     const { tag } = this.#content;
     const { attempt } = this.#before;
-    const digests = [...(await this.#earlierDigests()), ...this.#digests, ...last.digests];
+    const digests = [...(await this.#earlierDigests()), ...this.#digests.flat(), ...last.digests];
     if (hashOfBlocks(digests) !== this.#hash) {
       await folder.put({ kind: 'rejected', tag, attempt });
       throw new FileError('Mismatch', "the bytes do not fit the file's hash: begin again");
