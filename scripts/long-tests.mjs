@@ -23,6 +23,7 @@ export const LONG_TESTS = [
     'test/cluster/changes.test.ts',
     'test/command/administration.test.ts',
     'test/command/queues.test.ts',
+    'test/compatibility/postponed-files.test.ts',
     'test/console/messages.test.ts',
     'test/console/overview.test.ts',
     'test/console/queues.test.ts',

@@ -19,15 +19,18 @@ it.each(['90b1206b', '57413233'])(
   },
 );
 
-it('tells the original from the copy that 94d9189b has restored', async () => {
-  const at = await newPlace();
-  await unpack(await storedData<StoredFiles>('file-claims-94d9189b'), at(''));
-  const config = { 'odradek.files.store': at('store') };
-  for (const name of ['copy', 'original']) {
-    const broker = await brokerWith({ dataDir: at(name), config });
-    expect(await broker.room('album/1').delete()).toEqual({ isErased: name === 'original' });
-  }
-});
+it.each(['94d9189b', 'dd0f31e6'])(
+  'tells the original from the copy that %s has restored',
+  async (commit) => {
+    const at = await newPlace();
+    await unpack(await storedData<StoredFiles>(`file-claims-${commit}`), at(''));
+    const config = { 'odradek.files.store': at('store') };
+    for (const name of ['copy', 'original']) {
+      const broker = await brokerWith({ dataDir: at(name), config });
+      expect(await broker.room('album/1').delete()).toEqual({ isErased: name === 'original' });
+    }
+  },
+);
 
 it('blocks the files without bytes that a version without files has listed', async () => {
   const dataDir = (await newPlace())('data');
