@@ -24,6 +24,7 @@ export const ENTRIES: readonly string[] = [
   'refused reference',
   'offline write',
   'resumed upload',
+  'shared store',
 ];
 
 export interface RunOptions {
@@ -71,6 +72,7 @@ export async function runSeed({
       site.count(name);
     }
     site.count(site.layout);
+    if (site.sharesBlobs) site.count('shared store');
   } catch (cause) {
     const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/files/files`;
     throw new Error([...lines, String(cause), `Replay: ${replay}`].join('\n'), { cause });

@@ -12,6 +12,9 @@ import { Requests } from './requests.ts';
 
 export const ALL_LAYOUTS = { ...LAYOUTS, ...SHARED_LAYOUTS };
 
+/** After a crash, a server with a shared store removes no bytes for this time. */
+const PROBATION_MS = 80_000;
+
 export interface Step {
   readonly site: Site;
   readonly random: SeededRandom;
@@ -25,6 +28,7 @@ export type Operation = readonly [weight: number, run: (step: Step) => Promise<s
 export class Site {
   readonly model = new Model();
   readonly layout: keyof typeof ALL_LAYOUTS;
+  readonly sharesBlobs: boolean;
   readonly world: RoomsWorld;
   readonly bucket: Bucket;
   /** By user and file, what the model has expected at the last check. */
@@ -40,9 +44,11 @@ export class Site {
     // A run with peers takes several times as long.
     const layouts = this.#random.happens(0.2) ? SHARED_LAYOUTS : LAYOUTS;
     this.layout = this.#random.pick(Object.keys(layouts) as Site['layout'][]);
+    this.sharesBlobs = seed % 4 === 2;
     this.world = new RoomsWorld({
       ...ALL_LAYOUTS[this.layout],
       seed,
+      sharesBlobs: this.sharesBlobs,
       app: appOf(this.model),
       jobs: hostJobs(),
       brokers: 1,
@@ -101,6 +107,7 @@ export class Site {
   /** The peers of a killed server need a while to take over its rooms. */
   async untilRecovered(): Promise<void> {
     await this.world.wait(this.layout in SHARED_LAYOUTS ? 20_000 : 1000);
+    if (this.sharesBlobs) await this.world.wait(PROBATION_MS);
     await this.untilConnected();
   }
 
