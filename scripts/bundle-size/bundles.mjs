@@ -5,8 +5,6 @@
 const PRODUCER_AND_CONSUMER_KIB = 42;
 const BUS_WITH_COLLECTION_KIB = 96;
 const CONSOLE_FIRST_KIB = 150;
-/** The goal for a broker, a log and a client together. docs/reference/bundle-size.md mentions it. No check uses it. */
-export const BROKER_GOAL_KIB = 90;
 
 /** Bundles in packages/web/dist. `entry` is the name of the file without .js. `take` selects its chunks. */
 export const builtAhead = [

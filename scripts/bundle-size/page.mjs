@@ -1,6 +1,5 @@
 // Creates the text of docs/reference/bundle-size.md.
 import { FIRST_RECORD_KIB } from '../first-record/measure.mjs';
-import { BROKER_GOAL_KIB } from './bundles.mjs';
 import { GROWTH_MAX } from './growth.mjs';
 import { shownKiB } from './sizes.mjs';
 
@@ -93,8 +92,6 @@ export function page(
     "broker then stores its data in the browser's Origin Private File System (OPFS).",
     '',
     'This bundle is built with the same esbuild settings as those in the previous section. Optional parts are not counted.',
-    `The project's goal for it is ${BROKER_GOAL_KIB} KiB. The bundle is larger than that, and no test enforces the`,
-    'goal.',
     '',
     ...bundleTable('part', brokers),
     '',
