@@ -1,5 +1,6 @@
 /** Tests how a server that starts finds out whether its log is a copy, while the original may be running with the same bucket. */
-import { describe, expect, it, vi } from 'vitest';
+import { Admin } from '@odradek/client';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { ROOM, UNUSED_MS, appOf, events, startAttachments } from '../testing/attachment-world.ts';
 import { backUp } from '../testing/backups.ts';
 
@@ -121,6 +122,26 @@ it('an erasure rejects during probation while the bucket is down, and is finishe
   expect(hasBytes(photo)).toBe(true);
   await world.wait(200_000);
   expect(hasBytes(photo)).toBe(false);
+});
+
+it.each([
+  ['before the first claim', -3_600_000, true],
+  ['after it', 0, false],
+])('a broker that tells late of a restore %s', async (_, agoMs, isErased) => {
+  const { world, erase } = await start();
+  const { modifiedMs } = [...world.blobs.objects].find(([key]) => key.endsWith('-first'))![1];
+  const restore = { name: 'odradek.restored.ms', value: String(modifiedMs + agoMs + 1) };
+  const { describeConfig } = Admin.prototype;
+  const spy = vi.spyOn(Admin.prototype, 'describeConfig').mockImplementation(function (
+    this: Admin,
+    resource,
+    keys,
+  ) {
+    if (keys?.includes(restore.name)) return Promise.resolve([restore] as never);
+    return describeConfig.call(this, resource, keys);
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect(await erase()).toMatchObject({ isErased });
 });
 
 it('a server stops although the bucket hangs', async () => {

@@ -32,7 +32,7 @@ interface Claimant {
   readonly id: string;
   /** The log gets each number before the store does. So only another log can have put a higher one into the store. */
   readonly renewals: number;
-  /** When it took this id, or 0 if that is the app's identity. */
+  /** When it took this id, or first claimed this store. Only a later restore makes the log a copy. */
   readonly sinceMs: number;
   /** The next renewal removes it. `released`: a server has stopped in order. `asked`: a server on probation waits for a renewal. */
   readonly mark?: 'released' | 'asked' | undefined;
@@ -77,9 +77,12 @@ export class StoreClaims {
     const { row, inStore } = reading;
     // A log that went on counting while it cannot write to the store would overtake the original.
     if (row.renewals > inStore && !isCopy(row, reading)) await this.#claim(row, 'renewal');
+    const nowMs = Math.ceil(this.#services.clock.wallTimeMs());
     const claimant = await this.#update(reading, (known) => {
       const isDue = known.id === row.id && known.renewals === row.renewals;
-      return { ...known, renewals: known.renewals + (isDue ? 1 : 0), mark };
+      // Only some brokers of a cluster may tell of a restore that came before the first claim.
+      const sinceMs = inStore === 0 ? Math.max(known.sinceMs, nowMs) : known.sinceMs;
+      return { id: known.id, renewals: known.renewals + (isDue ? 1 : 0), sinceMs, mark };
     });
     await this.#claim(claimant, 'renewal');
   }
