@@ -1,10 +1,12 @@
 /** Tests which entrances a configuration opens, and that none of them opens what the configuration has shut. */
 import { once } from 'node:events';
 import { get } from 'node:http';
+import { topic } from '@odradek/client';
 import { createAcls, type Acl } from '@odradek/client/acls';
 import { setPassword } from '@odradek/client/users';
 import { createNodeClock } from '@odradek/node';
 import { silentLogger, type Endpoint } from '@odradek/ports';
+import { defineApp } from '@odradek/rooms/app';
 import { dialWebSocket, loadNodeWebSocket } from '@odradek/transport/websocket';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import WebSocket from 'ws';
@@ -70,6 +72,7 @@ it('a cluster without TLS accepts brokers on one listener, and a name only with 
   );
   const [brokers, pages] = ports[0]!;
   expect(await upgradeStatus(brokers, '/peer')).toBe(101);
+  expect(await upgradeStatus(brokers, '/peer', { 'x-forwarded-for': '192.0.2.1' })).toBe(101);
   expect(await upgradeStatus(pages, '/peer')).toBe(404);
   expect(await upgradeStatus(pages, '/peer/client?user=admin')).toBe(404);
   expect(log.lines.map((it) => it.message)).toContainEqual(
@@ -81,6 +84,31 @@ it('a cluster without TLS accepts brokers on one listener, and a name only with 
     const impostor = new WireClient(await dialWebSocket(url, options));
     await expect(impostor.request(api.apiVersions, 0, {})).rejects.toThrow(ConnectionGone);
   }
+});
+
+it('a proxy that passes on all paths does not let the users of an app join as brokers', async () => {
+  const app = defineApp({
+    topics: [topic('tasks', { keep: 'latest' })],
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { all: { read: () => true } },
+  });
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join();
+  await Promise.all(
+    ports.map((port, index) =>
+      start({
+        app,
+        config: {
+          'node.id': String(index + 1),
+          'controller.quorum.voters': voters,
+          listeners: `PLAINTEXT://127.0.0.1:0,WS://127.0.0.1:${port}`,
+        },
+      }),
+    ),
+  );
+  for (const name of ['forwarded', 'x-forwarded-for', 'x-real-ip'])
+    expect(await upgradeStatus(ports[0]!, '/peer', { [name]: '192.0.2.1' })).toBe(403);
+  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
 });
 
 it('a listener on all interfaces does not serve a page whose name was pointed at it', async () => {

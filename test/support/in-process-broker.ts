@@ -5,7 +5,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startBroker, type RunningBroker } from '@odradek/node';
+import { startBroker, type RunningBroker, type StartBrokerOptions } from '@odradek/node';
 import type { Logger } from '@odradek/ports';
 import { quietLogger } from './broker-logs.ts';
 import type { FailingFs } from './failing-fs.ts';
@@ -24,6 +24,7 @@ export interface InProcessOptions {
   readonly memory?: boolean;
   readonly dataDirectory?: string;
   readonly logger?: Logger;
+  readonly app?: StartBrokerOptions['app'];
   /**
    * Opens the storage that the broker uses in place of the folder. For example, this can be a storage that fails when
    * the test requests it.
@@ -43,6 +44,7 @@ export const startInProcess = async (options: InProcessOptions = {}): Promise<In
     entries: Object.entries(config).map(([key, value]) => ({ key, value, origin: 'test' })),
     memory: options.memory ?? false,
     logger: options.logger ?? quietLogger('the broker in this process'),
+    ...(options.app && { app: options.app }),
     ...(options.openVolume === undefined ? {} : { openVolume: options.openVolume }),
   });
   const kafka = running.addresses.kafka!;

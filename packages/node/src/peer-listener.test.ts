@@ -35,3 +35,18 @@ it('a cluster whose brokers would have to log in does not start', () => {
   });
   expect(() => checkedPeerListener(parsed)).toThrow('Use SASL_WSS, or add a WSS listener');
 });
+
+it('a cluster that asks for TLS between brokers does not start without it', () => {
+  const peerWith = (name: string, port: number) =>
+    checkedPeerListener(
+      parse({
+        'node.id': '1',
+        listeners: 'PLAINTEXT://:9092,SSL://:9093,WS://:9094,WSS://:9095',
+        'inter.broker.listener.name': name,
+        'controller.quorum.voters': `1@a:${port},2@b:${port},3@c:${port}`,
+      }),
+    );
+  expect(() => peerWith('ssl', 9094)).toThrow('asks for TLS between brokers');
+  expect(peerWith('SSL', 9095)?.protocol).toBe('WSS');
+  expect(peerWith('PLAINTEXT', 9094)?.protocol).toBe('WS');
+});

@@ -27,7 +27,8 @@ export function acceptsTokensOfPages(
 /**
  * The listener to which other brokers connect. Undefined for a standalone broker.
  *
- * @throws BrokerConfigError if other brokers could not connect to it, or if a guess could open a listener for clients
+ * @throws BrokerConfigError if other brokers could not connect to it, if a guess could open a listener for clients, or if
+ * it lacks the TLS that the configuration asks for
  */
 export function checkedPeerListener(parsed: ParsedBrokerConfig): ListenerConfig | undefined {
   const candidates = peerListenerCandidates(parsed);
@@ -39,6 +40,12 @@ export function checkedPeerListener(parsed: ParsedBrokerConfig): ListenerConfig 
   if (peer?.protocol === 'WS' && candidates.filter((it) => it.protocol === 'WS').length > 1)
     throw new BrokerConfigError(
       `only one of ${candidates.map(formatListener).join(', ')} can accept brokers: name its port in controller.quorum.voters, or call it WS (docs/operating/upgrading.md)`,
+    );
+  const wanted = parsed.config['inter.broker.listener.name']?.toUpperCase();
+  const named = parsed.listeners.find(({ name }) => name === wanted);
+  if (peer?.protocol === 'WS' && isEncrypted(named))
+    throw new BrokerConfigError(
+      `inter.broker.listener.name=${named.name} asks for TLS between brokers, but they would connect over ${formatListener(peer)} without it. Name the port of a WSS listener in controller.quorum.voters, or remove inter.broker.listener.name in a network that you trust (docs/operating/security.md)`,
     );
   return peer;
 }

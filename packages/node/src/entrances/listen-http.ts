@@ -27,12 +27,13 @@ export const listenHttp = async (
   listener: WebListener,
 ): Promise<Listener> => {
   const { config, host, logger, tls } = listener;
+  const servesPages = entrances.some(({ name }) => name === 'rooms');
   const acceptors = new Map<string, ReturnType<typeof acceptorOf>>(
     entrances
       .filter((it) => ruleOf(it).transport === 'webSocket')
       .map((it) => [
         ruleOf(it).paths[0]!,
-        acceptorOf(it.name as EntranceOver<'webSocket'>, listener),
+        acceptorOf(it.name as EntranceOver<'webSocket'>, { ...listener, servesPages }),
       ]),
   );
   const requests = entrances.some((it) => ruleOf(it).transport === 'handler')

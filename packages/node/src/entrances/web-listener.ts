@@ -45,6 +45,8 @@ export interface WebListener extends OtherServers {
   readonly host: string;
   /** As for `listenTcp`. */
   readonly isShared?: boolean | undefined;
+  /** Whether the app's pages connect to it. */
+  readonly servesPages?: boolean;
   readonly broker: ServedBroker;
   readonly monitor: Monitored;
   readonly clock: Clock;

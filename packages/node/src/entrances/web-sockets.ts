@@ -1,4 +1,5 @@
 /** Accepts the WebSockets of each entrance, and finds out who the client is. */
+import type { IncomingMessage } from 'node:http';
 import type { TLSSocket } from 'node:tls';
 import { ENTRANCES, isDevConsole, type EntranceOver } from '@odradek/broker/entrances';
 import {
@@ -12,6 +13,8 @@ import { allowedHostsOf, type WebListener } from './web-listener.ts';
 const FRAME_LENGTH_BYTES = 4;
 /** The largest message that `ws` supports. */
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+/** Proxies name the client with these. No broker sends one. */
+const PROXY_HEADERS = ['forwarded', 'x-forwarded-for', 'x-real-ip'];
 
 type Options = Omit<WebSocketAcceptorOptions, 'path' | 'boundHost' | 'clock'>;
 
@@ -39,13 +42,15 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
     subprotocol: 'amqp',
     onConnection: (connection) => listener.amqp!.accept(connection, listener.config.name),
   }),
-  peer({ broker, config, tls, certificateOfBroker, logger }) {
+  peer(listener) {
+    const { broker, config, tls, certificateOfBroker, logger } = listener;
     const settings = broker.settings.ofListener(config.name);
     const acceptsPages = acceptsTokensOfPages(config, settings['sasl.enabled.mechanisms']);
     return {
       ...forBrokers({ logger }),
       allowedOrigins: settings['odradek.peer.allowed.origins'],
       certificateOf(socket, { headers }) {
+        if (comesLikePage(listener, headers)) return THROUGH_PROXY;
         const certificate = certificateOfBroker(socket);
         // Pages always send an Origin. It was checked before, but other programs could send the same one, so it does
         // not replace the token.
@@ -66,6 +71,19 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
     onConnection: (connection, { url }) => void peerClients!.accept(connection, url!, config.name),
   }),
 };
+
+const THROUGH_PROXY =
+  "it comes through a proxy to the listener of the app's pages, which cannot tell a broker from a user without TLS. Let the proxy pass on only /bus, and give brokers a WSS listener or one of their own";
+
+/** An operator who lists the origins of brokers in pages has opened this path on purpose. */
+const comesLikePage = (
+  { broker, config, tls, servesPages }: WebListener,
+  headers: IncomingMessage['headers'],
+): boolean =>
+  tls === undefined &&
+  servesPages === true &&
+  broker.settings.ofListener(config.name)['odradek.peer.allowed.origins'].length === 0 &&
+  PROXY_HEADERS.some((name) => name in headers);
 
 function forClients({ broker, config, tls, logger }: WebListener): Omit<Options, 'onConnection'> {
   const settings = broker.settings.broker;
