@@ -1,5 +1,6 @@
 /** Tests in virtual time what the store of rooms costs and keeps in an object that sleeps. */
 import { topic } from '@odradek/client';
+import { mutation } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import { openRoomData } from '@odradek/rooms/operator';
 import { expect, it } from 'vitest';
@@ -93,4 +94,83 @@ it('serves the other topics while it cannot build the store of one', async () =>
   await object.result(put(object, 'a', 'later', 'x'));
   await object.until(() => seenRows.get('later') !== undefined);
   await object.until(() => object.timers.size === 0);
+});
+
+/** Lets the database seem larger by the result's `bytes`. */
+function withBallast({ storage: { sql } }: VirtualObject): { bytes: number } {
+  const ballast = { bytes: 0 };
+  const { get } = Object.getOwnPropertyDescriptor(sql, 'databaseSize')!;
+  Object.defineProperty(sql, 'databaseSize', { get: () => get!() + ballast.bytes });
+  return ballast;
+}
+
+it('refuses new values when it is full, but reads, deletes and erases', async () => {
+  const tasks = topic<string, { text: string }>('tasks', { keep: 'latest' });
+  const chat = topic<string, string>('chat', { keep: 'forever' });
+  const add = mutation('add', { topic: tasks, run: (tx) => tx.set('new', { text: 'new' }) });
+  const drop = mutation('drop', { topic: tasks, run: (tx) => tx.delete('2') });
+  const write = { tasks: () => true, chat: () => true };
+  const rooms = { ':name': { read: () => true, write, mutations: [add, drop] } };
+  const both = defineApp({ topics: [tasks, chat], authenticate: () => ({ id: 'ann' }), rooms });
+  const object = await VirtualObject.start({ app: both, sleepAfterMs: 100 });
+  const ballast = withBallast(object);
+  const room = () => object.server.rooms.room('a');
+  const page = (await object.connect('ann')).room('a');
+  const settled = (write: Promise<{ settled(): unknown }>) =>
+    object.result(write.then((it) => it.settled()));
+  for (const key of '0123') await object.result(put(object, 'a', key, `task ${key}`));
+  await settled(page.publish(tasks, { key: 'own', value: { text: 'of ann' } }));
+  const event = await object.result(room().publish(chat, { value: 'hello' }));
+  await object.until(() => object.timers.size === 0);
+
+  ballast.bytes = 9.6e9;
+  const full = { errorName: 'QuotaExceeded', reason: expect.stringContaining('more than 9.5 GB') };
+  const refusedWrite = { state: 'refused', ...full };
+  expect(await settled(page.publish(tasks, { key: 'new', value: { text: 'new' } }))).toMatchObject(
+    refusedWrite,
+  );
+  expect(await settled(page.publish(chat, { value: 'more' }))).toMatchObject(refusedWrite);
+  const refused: (() => Promise<unknown>)[] = [
+    () => put(object, 'a', 'new', 'new'),
+    () => room().update(tasks, '0', { text: 'longer' }),
+    () => room().edit(chat, event, 'longer'),
+    () => room().mutate(add, undefined),
+  ];
+  for (const call of refused) await expect(object.result(call())).rejects.toMatchObject(full);
+  await settled(page.publish(tasks, { key: '0', value: null }));
+  await object.result(put(object, 'a', '1'));
+  await object.result(room().mutate(drop, undefined));
+  expect(await object.result(room().remove(chat, event))).toBe(true);
+  expect(await object.result(object.server.rooms.eraseAuthor('ann'))).toMatchObject({
+    isErased: true,
+  });
+  expect(await object.result(room().query(tasks))).toMatchObject([{ key: '3' }]);
+  await visit(object, room().delete());
+  expect(isInStore(object, 'task 3')).toBe(false);
+
+  ballast.bytes = 0;
+  await visit(object, put(object, 'a', 'new', 'new'));
+});
+
+it('leaves its last space to deletions instead of building an index', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  const ballast = withBallast(object);
+  await visit(object, Promise.all([put(object, 'a', '0', 'one'), put(object, 'b', '0', 'two')]));
+  const tasks = topic('tasks', { keep: 'latest', indexes: { byText: ['text'] } });
+  const rooms = { ':name': { read: () => true } };
+  object.deploy({
+    app: defineApp({ topics: [tasks], authenticate: () => ({ id: 'ann' }), rooms }),
+  });
+  const sorted = () =>
+    object.result(object.server.rooms.room('a').query(tasks, { index: 'byText' }));
+
+  ballast.bytes = 9.75e9;
+  await expect(sorted()).rejects.toThrow('no space for the index over text');
+  expect(await object.result(object.server.rooms.room('a').query(tasks))).toHaveLength(1);
+  await object.result(object.server.rooms.room('b').delete());
+  expect(isInStore(object, 'two')).toBe(false);
+
+  ballast.bytes = 0;
+  await object.result(object.server.rooms.room('b').delete());
+  expect(await sorted()).toHaveLength(1);
 });

@@ -68,8 +68,12 @@ export const EDGE_BUDGETS = {
   },
   /** `memoryBytes` of the stores of rooms. Half of it is written in one transaction, which holds the thread. */
   storeBytes: MIB / 2,
+  /** Above this size of the database no index of rooms is built. */
+  indexQuotaBytes: 9.7e9,
   /** The store follows the log, so it needs more than `quota`. It too must leave room for a start. */
   storeQuotaBytes: 9.8e9,
+  /** With an app, the room server enforces `quota`. A deletion is a record, too, so the log takes more. */
+  appLogQuotaBytes: 9.9e9,
   /** `memoryBytes` of the host of each kind of actors. */
   actorBytes: 8 * MIB,
   /** The size to which one batch may decompress. */

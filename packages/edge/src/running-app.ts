@@ -25,6 +25,7 @@ import { WakingAlarm } from './waking-alarm.ts';
 
 const HTTP_BUFFER_BYTES = 16 * 1024 * 1024;
 const UNANSWERED_BYTES = 1024 * 1024;
+const FULL = `the object stores more than ${EDGE_BUDGETS.quota.bytes / 1e9} GB: delete rows or rooms`;
 
 export interface RunningAppOptions {
   readonly state: ObjectState;
@@ -131,7 +132,7 @@ export class RunningApp implements Wakeful {
     const { broker, stop } = await runBroker(
       settings,
       openDurableObjectVolume(state.storage, {
-        quota: EDGE_BUDGETS.quota,
+        quota: { ...EDGE_BUDGETS.quota, bytes: EDGE_BUDGETS.appLogQuotaBytes },
         paceRead: createReadPace(clock),
         through: (stored) => (waking = new LightWaking(stored, () => this.#alarm.beforeWrite())),
         mayGrowAfterStop: true,
@@ -160,6 +161,7 @@ export class RunningApp implements Wakeful {
 
     const volume = openDurableObjectVolume(state.storage, { folder: '~derived' });
     this.#stops.push(() => volume.close());
+    const storedBytes = (): number => state.storage.sql.databaseSize ?? 0;
     const server = (this.rooms = startRoomServer({
       app: identification.app,
       cluster: this.#clusterOf('odradek-rooms'),
@@ -172,7 +174,9 @@ export class RunningApp implements Wakeful {
         logger,
         memoryBytes: EDGE_BUDGETS.storeBytes,
         isWorthStoring: (logBytes) => !waking.isLight || logBytes > STRETCH_BYTES,
+        hasSpaceForIndexes: () => storedBytes() <= EDGE_BUDGETS.indexQuotaBytes,
       }),
+      whyFull: () => (storedBytes() > EDGE_BUDGETS.quota.bytes ? FULL : undefined),
       blobs: this.#options.blobs,
       logger,
       createAsyncContext: createEdgeAsyncContext,

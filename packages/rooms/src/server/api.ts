@@ -64,6 +64,8 @@ export interface RoomServerOptions {
   /** The bytes of one page's writes that may wait. At least four of the largest records always may. Default: 4 MiB. */
   readonly unansweredBytes?: number;
   readonly budgets?: RoomBudgets | undefined;
+  /** While it gives a reason, writes that store a value are refused. Deletions and erasures go on, so they need a reserve. */
+  readonly whyFull?: (() => string | undefined) | undefined;
   /** From `sharingWith`. Without it, the server follows all partitions. */
   readonly peers?: Sharing | undefined;
 }

@@ -105,9 +105,18 @@ export function createServices(
   const { shares, calls } =
     options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
   const quotas = needsQuotas ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
+  const { whyFull } = options;
   const services: Services = {
     ...common,
     ...{ presence, rechecks, holds, quotas, whyClosed },
+    whyFull:
+      whyFull &&
+      (() => {
+        const reason = whyFull();
+        if (reason === undefined) return undefined;
+        warnings.warn(`writes to rooms are refused: ${reason}`, {});
+        return { errorName: 'QuotaExceeded', reason };
+      }),
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     followedRows: new FollowedRows({ logs, clock, warnings }),
     formerIndexes: new FormerIndexes(described, {

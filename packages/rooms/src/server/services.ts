@@ -56,6 +56,8 @@ export interface Services {
   readonly refusalGuard: RefusalGuard;
   /** Undefined if the app has neither quotas nor files. */
   readonly quotas: Quotas | undefined;
+  /** Refuses a write that stores a value. Undefined if the host sets no limit. */
+  readonly whyFull?: (() => Refused | undefined) | undefined;
   /** Undefined if the app has none. */
   readonly files?: Files | undefined;
   /** Refuses a user's write if the room's stream is closed. Undefined at once if the room is no stream. */

@@ -23,6 +23,8 @@ export interface StoresOptions {
   readonly memoryBytes?: number | undefined;
   /** Asked for each changed store at the end. Without it all are written. The next start reads the rest again. */
   readonly isWorthStoring?: (unwrittenLogBytes: number) => boolean;
+  /** While it is false, no index is built, so that the rest of the space is left for deletions and erasures. */
+  readonly hasSpaceForIndexes?: () => boolean;
 }
 
 /** The stores of one server. They are derived from the log, and written behind it. */
@@ -58,7 +60,9 @@ export function openStores(options: StoresOptions): Stores {
   if (!(memoryBytes > 0)) throw new RangeError(`memoryBytes is ${memoryBytes}: use more than 0`);
   const writeBehind = new WriteBehind(clock, logger, memoryBytes);
   const disk = new DiskWork(clock);
-  const parts = { clock, disk, logger, random, writeBehind, slices: new WorkSlices(clock) };
+  const slices = new WorkSlices(clock);
+  const { hasSpaceForIndexes } = options;
+  const parts = { clock, disk, logger, random, writeBehind, slices, hasSpaceForIndexes };
   const stores = new Map<string, PartitionStore>();
   const old =
     options.oldIndexes && new OldIndexes(options.oldIndexes, logger, engine.isVolatile === true);

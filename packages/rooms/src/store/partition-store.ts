@@ -2,7 +2,7 @@
 import type { Clock, Logger, Random, WorkSlices } from '@odradek/ports';
 import type { DiskWork } from './disk-work.ts';
 import { DamagedStore, type Table } from './engine/port.ts';
-import type { IndexedTable } from './state/index-entries.ts';
+import type { IndexName, IndexedTable } from './state/index-entries.ts';
 import { Hashes, type HashKey } from './state/keyed-hash.ts';
 import {
   FORMAT_VERSION,
@@ -32,6 +32,7 @@ export interface StoreParts {
   readonly random: Random;
   readonly slices: WorkSlices;
   readonly writeBehind: WriteBehind;
+  readonly hasSpaceForIndexes?: (() => boolean) | undefined;
 }
 
 export interface StoreContent {
@@ -91,6 +92,8 @@ export class PartitionStore implements Buffered {
   #indexed: RoomStore | undefined;
   /** The state whose indexes have been postponed. */
   #postponed: RoomStore | undefined;
+  /** The state whose indexes are left unbuilt for lack of space. */
+  #starved: RoomStore | undefined;
   /** Set while an erasure is wanted that has not begun. */
   #erasure: Waiter[] | undefined;
   /** Until its bytes in memory and of the log reach this sum, `advance` has nothing to start or to report. */
@@ -192,7 +195,8 @@ export class PartitionStore implements Buffered {
   #upkeep(bytes: number): Promise<void> | undefined {
     const { writeBehind } = this.#parts;
     this.#tidy();
-    if (this.#indexed !== this.state) void this.#buildIndexes();
+    const mayResume = this.#starved === this.state && this.#hasSpaceForIndexes;
+    if (this.#indexed !== this.state || mayResume) void this.#buildIndexes();
     const backpressure = writeBehind.changed(this);
     this.#upkeepAt = backpressure === undefined ? bytes + writeBehind.unreportedBytesMax : 0;
     return backpressure;
@@ -212,7 +216,16 @@ export class PartitionStore implements Buffered {
       this.#declareIndexes();
       void this.#buildIndexes();
     }
-    return this.state.indexEntries.unbuilt.length === 0;
+    return this.state.indexEntries.unbuilt.length === 0 || this.#starved === this.state;
+  }
+
+  /** Whether the build of this index has stopped for lack of space. */
+  lacksSpaceFor(index: IndexName): boolean {
+    return (
+      this.#starved !== undefined &&
+      this.#starved === this.state &&
+      this.state.indexEntries.find(index)?.build !== undefined
+    );
   }
 
   /** The rows that were deleted or replaced so far are to leave the files soon. */
@@ -354,6 +367,7 @@ export class PartitionStore implements Buffered {
   async #buildIndexes(): Promise<void> {
     const { indexEntries } = (this.#indexed = this.state);
     const { clock, logger } = this.#parts;
+    this.#starved = undefined;
     const indexes = indexEntries.unbuilt.map(
       ({ table, fields }) => `${table}(${fields.join(', ')})`,
     );
@@ -363,11 +377,24 @@ export class PartitionStore implements Buffered {
       clock.monotonicMs(),
     ];
     logger.info('indexes are being built: their queries wait', details);
-    await this.#inBackground(indexEntries.build(() => this.onBuildStep()));
+    await this.#inBackground(this.#buildSteps(this.state));
     if (indexEntries.unbuilt.length > 0) return;
     logger.info('indexes are built', { ...details, ms: Math.round(clock.monotonicMs() - startMs) });
     // If this fails, the next write says why.
     await this.#writeNow().catch(() => {});
+  }
+
+  *#buildSteps(state: RoomStore): Steps {
+    const steps = state.indexEntries.build(() => this.onBuildStep());
+    for (; this.#hasSpaceForIndexes; yield) if (steps.next().done) return;
+    this.#starved = state;
+    const message = 'the storage has no space to build indexes, so their queries fail';
+    this.#parts.logger.error(message, { store: this.name });
+    this.onBuildStep();
+  }
+
+  get #hasSpaceForIndexes(): boolean {
+    return this.#parts.hasSpaceForIndexes?.() ?? true;
   }
 
   /** Never rejects. */

@@ -262,7 +262,9 @@ function allowed(it: Authorization): Verdict {
   const { value, headers } = it.content;
   const isDeletion = value === null && topic.keep === 'latest';
   if (isDeletion) return { value, headers };
-  const { quotas, files } = sender.services;
+  const { quotas, files, whyFull } = sender.services;
+  const full = whyFull?.();
+  if (full !== undefined) return full;
   if (files !== undefined) {
     const added = addedReferences(topic, it.content, row ?? it.write.editedEvent);
     if ('reason' in added) return added;

@@ -125,9 +125,12 @@ export class FollowedPartition {
     return this.#options.store.tables.find((it) => it.name === name)!;
   }
 
-  /** Says why a selection has no answer, if its schema has turned out to give other values each time. */
+  /** Says why a selection has no answer, if its schema has turned out to give other values each time, or its index has no space. */
   whyUnstable(selection: Scanned): string | undefined {
-    const { staleIndexes } = this.#options.store;
+    const { store } = this.#options;
+    if (store.lacksSpaceFor(selection))
+      return `the storage has no space for the index over ${selection.fields.join(', ')}: delete rows or rooms, or remove an index`;
+    const { staleIndexes } = store;
     return selection.indexing === 'output' ? staleIndexes.whyUnstable(selection) : undefined;
   }
 

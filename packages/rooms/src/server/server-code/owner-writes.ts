@@ -105,6 +105,24 @@ function unlessFollowed({ followedRows }: Services, topic: string, decision: Dec
 export function decisionOf(
   services: Services,
   partition: FollowedPartition,
+  write: Omit<RoomWrite, 'bytes'>,
+): Decision {
+  const decision = decisionOfChange(services, partition, write);
+  const { whyFull } = services;
+  if (whyFull === undefined || !storesValue(write.change)) return decision;
+  return { ...decision, decide: (row, own) => whyFull() ?? decision.decide(row, own) };
+}
+
+/** Whether a mutation does is known only after its run. */
+const storesValue = (change: Change): boolean =>
+  change.type === 'update' ||
+  (change.type === 'mark'
+    ? change.content.mark === 'edited'
+    : change.type !== 'mutation' && change.content.value !== null);
+
+function decisionOfChange(
+  services: Services,
+  partition: FollowedPartition,
   { room, topic, key: rowKey, author, change }: Omit<RoomWrite, 'bytes'>,
 ): Decision {
   switch (change.type) {

@@ -183,6 +183,8 @@ export class CallRunner {
       files = await this.#authorizeFiles(calling, added);
     }
     if (files !== undefined && 'reason' in files) return files;
+    const full = this.#services.whyFull?.();
+    if (full !== undefined && changed.some(({ value }) => value !== null)) return full;
     const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result)) };

@@ -458,8 +458,12 @@ export class LiveQuery
     const { room, page } = membership;
     const { selection, isViewed } = this.#query;
     if (isViewed) await this.#viewer.judgeCopy(attempt);
-    for (const it of selection ? indexesOf(selection) : [])
-      if (it.fields.length > 0) await this.#viewer.waitForIndex(attempt, it);
+    for (const it of selection ? indexesOf(selection) : []) {
+      const problem = it.fields.length > 0 && (await this.#viewer.waitForIndex(attempt, it));
+      if (!problem) continue;
+      this.fail('InvalidRequest', problem);
+      attempt.check();
+    }
     const after = state.phase === 'starting' ? state.after : undefined;
     const isInLog =
       after === undefined ||

@@ -95,11 +95,16 @@ export class QueryViewer {
     if (this.#sender.isSuspect) this.#copy.setDeadline();
   }
 
-  async waitForIndex(attempt: Attempt, selection: Selection): Promise<void> {
+  /** Resolves with a reason if the index will not work. */
+  async waitForIndex(attempt: Attempt, selection: Selection): Promise<string | undefined> {
     const { membership, partition } = this.#parts;
-    const isBuilt = (): Promise<boolean> =>
-      attempt.step(() => isIndexed(partition, membership.room, selection));
-    if (await isBuilt()) return;
+    let problem: string | undefined;
+    const isOver = (): Promise<boolean> =>
+      attempt.step(async () => {
+        problem = partition.whyUnstable(selection);
+        return problem !== undefined || isIndexed(partition, membership.room, selection);
+      });
+    if (await isOver()) return problem;
     if (this.#query.isViewed) {
       const user = await membership.page.user();
       // Only the parents' fields that a rule has read are watched (parent-fields.ts). The audit runs the rule on the copy.
@@ -109,7 +114,8 @@ export class QueryViewer {
       }
     }
     do await attempt.until(() => false, BUILD_POLL_MS);
-    while (!(await isBuilt()));
+    while (!(await isOver()));
+    return problem;
   }
 
   /** Lets a copy of children hear of its parents before it has an answer. Returns whether this is such a copy. */
