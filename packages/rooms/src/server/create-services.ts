@@ -105,18 +105,10 @@ export function createServices(
   const { shares, calls } =
     options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
   const quotas = needsQuotas ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
-  const { whyFull } = options;
   const services: Services = {
     ...common,
     ...{ presence, rechecks, holds, quotas, whyClosed },
-    whyFull:
-      whyFull &&
-      (() => {
-        const reason = whyFull();
-        if (reason === undefined) return undefined;
-        warnings.warn(`writes to rooms are refused: ${reason}`, {});
-        return { errorName: 'QuotaExceeded', reason };
-      }),
+    whyFull: options.whyFull && refusalWhenFull(options.whyFull, warnings),
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     followedRows: new FollowedRows({ logs, clock, warnings }),
     formerIndexes: new FormerIndexes(described, {
@@ -145,4 +137,16 @@ export function createServices(
   };
   if (app.hasFiles) Object.assign(services, { files: createFiles(services, options, channel) });
   return { services, channel, shares };
+}
+
+function refusalWhenFull(
+  whyFull: () => string | undefined,
+  warnings: RareWarnings,
+): Services['whyFull'] {
+  return () => {
+    const reason = whyFull();
+    if (reason === undefined) return undefined;
+    warnings.warn(`writes to rooms are refused: ${reason}`, {});
+    return { errorName: 'QuotaExceeded', reason };
+  };
 }
