@@ -200,6 +200,25 @@ describe('after a restore', () => {
     ]);
   });
 
+  it.each([0, 5000])(
+    'an edit that still waits is erased with its writer, if its event returns %i ms later',
+    async (laterMs) => {
+      const { world, open, sent, restore, comeBack, texts } = await start(1, ['reviews']);
+      const [ann, mod] = [await open('ann'), await open('mod')];
+      await sent(ann.room.publish(notes, { value: 'one' }));
+      await sent(mod.room.edit(notes, mod.event('one'), 'private'));
+      await restore();
+      await comeBack(mod);
+      const erasure = await world.result(world.servers[0]!.server!.eraseAuthor('mod'));
+      expect(erasure).toEqual({ isErased: true, records: 1, remaining: [] });
+      await world.wait(laterMs);
+      await comeBack(ann);
+      expect(await texts()).toEqual(['new', 'one']);
+      const files = [...world.brokers[0]!.disk.memory.files.values()];
+      expect(files.filter((it) => Buffer.from(it.read(0, it.sizeBytes)).includes('private'))).toEqual([]);
+    },
+  );
+
   it('the lost writes of an author who was erased since stay away', async () => {
     const { world, open, sent, restore, comeBack, texts } = await start();
     const ann = await open('ann');

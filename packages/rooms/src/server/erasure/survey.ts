@@ -4,7 +4,7 @@ import type { App } from '../../app/rules.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { changeIn, erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { parseProof, type LogRecord } from '../log/log-record.ts';
+import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
@@ -119,19 +119,13 @@ export async function surveyOf(
 /** Takes a record that the author has written, and that belongs to somebody else. */
 async function addEdit(survey: Survey, record: LogRecord): Promise<void> {
   const change = changeIn(record);
-  const { room, offset, mark, value, proof = '' } = record;
+  const { room, offset, mark, value } = record;
   const { partition } = survey.log;
   if (change?.type === 'edited') {
     const shownAt = await partition.ask(({ events }) => events.valueAt(room, change.offset));
     if (shownAt === offset) return void survey.edited.push({ room, offset: change.offset });
-  } else {
-    // An edit that has waited for its event (early-changes.ts) is only a copy once the event is back.
-    const event = mark === 'early' && value !== null && parseProof(proof);
-    const found =
-      event &&
-      (await partition.ask(({ writes }) => writes.find(room, event.writer, event.sequence)));
-    if (typeof found !== 'object') return;
-  }
+  } else if (mark !== 'early' || value === null) return;
+  // An edit that still waits for its event (early-changes.ts) goes, too. It would be refused if its page sent it only now.
   survey.singles.add(offset);
   survey.records++;
 }

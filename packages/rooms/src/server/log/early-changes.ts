@@ -6,6 +6,7 @@ import { REPLACES_HEADER } from '../../records/changes.ts';
 import { PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import type { Content } from '../../records/room-record.ts';
 import { changeMark } from './change-marks.ts';
+import { TRACES_KEY } from './erased-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import { PRECEDING_EVENT, earlyChangesKeyOf, textHeader } from './log-record.ts';
 import type { LogRecord, WriteName } from './log-record.ts';
@@ -24,11 +25,14 @@ export async function earlyChangeOf(
   room: string,
   { writer, sequence }: WriteName,
 ): Promise<LogRecord | undefined> {
-  const found = await partition.ask((store) =>
-    store.writes.find(room, earlyChangesKeyOf(writer), sequence),
-  );
-  if (typeof found !== 'object') return undefined;
-  return (await partition.read(room, [found.offset])).records[0];
+  const offset = await partition.ask((store) => {
+    const found = store.writes.find(room, earlyChangesKeyOf(writer), sequence);
+    if (typeof found !== 'object') return undefined;
+    // The log keeps an erased edit for a while. `purgedAt` knows only those that were shown.
+    const isErased = typeof store.writes.find(room, TRACES_KEY, found.offset) === 'object';
+    return isErased ? undefined : found.offset;
+  });
+  return offset === undefined ? undefined : (await partition.read(room, [offset])).records[0];
 }
 
 /** The change keeps its writer, and so its id. */
