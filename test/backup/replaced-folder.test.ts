@@ -1,7 +1,10 @@
-import { mkdir } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { silentLogger } from '@odradek/ports';
+import { topic } from '@odradek/client';
+import { defineApp } from '@odradek/rooms/app';
 import { expect, it, vi } from 'vitest';
+import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -15,4 +18,29 @@ it('a broker warns of the data that a restore has put aside', async () => {
   await mkdir(join(folder.path, '~replaced-a'));
   await (await startBroker(options)).stop();
   expect(warn).toHaveBeenCalledWith(warning);
+});
+
+it('erasures report the copies of logs in the data folder, until those are deleted', async () => {
+  await using folder = await temporaryFolder();
+  const notes = topic('notes', { keep: 'forever', partitions: 1, value: z.string() });
+  const app = defineApp({ topics: { notes }, authenticate: () => undefined, rooms: { ':name': { read: () => true } } });
+  await using broker = await startBroker({ app, port: 0, dataDir: folder.path });
+  const room = broker.room('a');
+  const eraseAll = async () => [
+    await room.erase(notes, await room.publish(notes, { value: 'private', author: 'ann' })),
+    await room.delete(),
+    await broker.eraseAuthor('ann'),
+  ];
+  await mkdir(join(folder.path, 'notes-of-others-0.a-1-stray'));
+  for (const name of ['~replaced-a', 'notes-0.a-1-stray']) {
+    const path = join(folder.path, name);
+    await mkdir(path);
+    expect(await eraseAll()).toMatchObject([
+      { isErased: false, copies: [path] },
+      { isErased: false, copies: [path] },
+      { isErased: false, remaining: [{ until: `you delete the folder ${path}` }] },
+    ]);
+    await rm(path, { recursive: true });
+  }
+  expect((await eraseAll()).map(({ isErased }) => isErased)).toEqual([true, true, true]);
 });

@@ -5,6 +5,7 @@ import { parseVoters, type BrokerConfig } from '@odradek/broker';
 import type { BufferPool, Clock, Random, Volume } from '@odradek/ports';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { openNodeVolume, type JournalOptions } from '@odradek/storage/node';
+import { isReplacedData } from './copies-aside.ts';
 import { DiskReserve } from './disk-reserve.ts';
 import { HANDOVER_KEY, openAfterHandover } from './handover.ts';
 import { BrokerConfigError, type StartBrokerOptions } from './running-broker.ts';
@@ -58,7 +59,7 @@ export async function openStorage(
   );
   // With `openVolume` there may be no such folder.
   for (const name of await readdir(directory).catch(() => []))
-    if (name.startsWith('~replaced-'))
+    if (isReplacedData(name))
       warn(
         `${join(directory, name)} has the data from before a restore, which no erasure reaches: delete it when you no longer need it`,
       );

@@ -216,10 +216,11 @@ export class RoomPageElement extends RoomsView {
 
   async #delete(): Promise<void> {
     const name = this.#name;
-    const { isErased, leavesFiles } = await (await this.#operator()).delete(name);
+    const { isErased, leavesFiles, copies } = await (await this.#operator()).delete(name);
     let files = isErased
       ? 'The brokers now erase it from their files.'
       : 'This cluster cannot erase it from its files.';
+    if (copies) files = `Copies may stay until you delete ${copies.join(', ')}.`;
     if (leavesFiles) files = 'Its attached files stay until a version of the app with files runs.';
     this.context.notify(`Deleted room ${name}. ${files}`);
   }

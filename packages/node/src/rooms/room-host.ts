@@ -33,6 +33,7 @@ import type {
   RoomsAcceptor,
   WebListener,
 } from '../entrances/web-listener.ts';
+import { copiesAside } from '../copies-aside.ts';
 import { HANDOVER_KEY, type Handover } from '../handover.ts';
 import { createNodeAsyncContext } from './async-context.ts';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
@@ -260,6 +261,8 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         replicationFactor,
         peers,
         explainUnmatched: unmatchedRoomsOf(app, logger),
+        copiesAside:
+          typeof place === 'string' ? undefined : (topics) => copiesAside(place.dataDir, topics),
       });
     } catch (error) {
       cluster.close();

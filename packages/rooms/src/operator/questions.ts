@@ -140,4 +140,6 @@ export interface DeletedRoom {
   readonly isErased: boolean;
   /** Whether its attached files stay until a version of the app with `files` runs. */
   readonly leavesFiles?: boolean;
+  /** The folders with replaced or damaged logs, which no erasure reaches. */
+  readonly copies?: readonly string[];
 }

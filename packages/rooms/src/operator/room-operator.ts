@@ -153,8 +153,8 @@ export class RoomOperator {
 
   /** As `delete` of the app's server code. After `OutcomeUnknown` it can be repeated. */
   async delete(room: string): Promise<DeletedRoom> {
-    const { isErased, leavesFiles } = await this.#questioner.ask('delete', named(room));
-    return { isErased, ...(leavesFiles && { leavesFiles }) };
+    const { isErased, leavesFiles, copies } = await this.#questioner.ask('delete', named(room));
+    return { isErased, ...(leavesFiles && { leavesFiles }), ...(copies && { copies }) };
   }
 
   async recheck(selection: Exchanges['recheck']['question']): Promise<void> {

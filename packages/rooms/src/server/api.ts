@@ -48,6 +48,8 @@ export interface RoomServerOptions {
   readonly localBroker?: LocalBroker | undefined;
   /** Returns what a page is told about a room that no pattern matches, if it may know more than of a forbidden one. */
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
+  /** Lists the folders of this host that may have records of the topics, and that no erasure reaches. */
+  readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
   /** The server closes them. */
   readonly stores: Stores;
   /** For the bytes of files. All servers of an app with files need the same one. */

@@ -123,6 +123,7 @@ export function createServices(
     counters,
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,
+    copiesAside: options.copiesAside,
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter,
     accounts: new Accounts(app.limits, clock),

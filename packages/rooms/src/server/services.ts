@@ -30,6 +30,7 @@ export interface Services {
   /** The names of the topics that have a handler. */
   readonly handledTopics: ReadonlySet<string>;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
+  readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
   readonly pageLimits: PageLimits;
   readonly cluster: Cluster;
   readonly clock: Clock;

@@ -220,7 +220,8 @@ async function eraseEverywhere(
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
   if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
-  await parts.eraseStores({ except: spared });
+  for (const path of await parts.eraseStores({ except: spared }))
+    remaining.push({ topic: '(copies)', records: 0, until: `you delete the folder ${path}` });
   if (overtaken.length > 0 && (await hasHadFiles(services)))
     throw new Overtaken(
       'the author has written since, so files that are in use stay: call eraseAuthor again to erase all',

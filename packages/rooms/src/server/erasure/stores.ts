@@ -10,14 +10,25 @@ import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { inSteps } from './steps.ts';
 
-/** Resolves when the erased rows have left the files of this server, and with peers those of all others that run. */
-export type EraseStores = Call<ErasedScope, void>;
+/**
+ * Resolves when the erased rows have left the files of this server, and with peers those of all others that run. The result
+ * has the folders of these servers that no erasure reaches.
+ */
+export type EraseStores = Call<ErasedScope, readonly string[]>;
+
+interface LinkedScope extends ErasedScope {
+  /** Earlier releases neither set it nor read it. Without it the answer is only the id of the server. */
+  readonly wantsCopies?: boolean;
+}
 
 export function storeEraser(services: Services): EraseStores {
   const { calls, shares, serverId, storeWaits } = services;
   // The erasure has waited for the stores that it has changed. But a repeated one finds nothing left to change.
   if (calls === undefined || shares === undefined)
-    return (scope) => storeWaits.unlessDiskHangs(eraseOwn(services, scope, whenErasedIfDue));
+    return async (scope) => {
+      await storeWaits.unlessDiskHangs(eraseOwn(services, scope, whenErasedIfDue));
+      return copiesOf(services, scope);
+    };
 
   const eraseHere = async (scope: ErasedScope): Promise<void> => {
     const erased = eraseOwn(services, scope, (it) =>
@@ -31,11 +42,30 @@ export function storeEraser(services: Services): EraseStores {
     await storeWaits.unlessDiskHangs(explained);
   };
   calls.rollCall.serve(eraseHere);
-  const eraseLinked = atAll(services, 'erase stores', async (scope: ErasedScope) => {
+  const eraseLinked = atAll(services, 'erase stores', async (scope: LinkedScope) => {
     await eraseHere(scope);
-    return serverId;
+    if (!scope.wantsCopies) return serverId;
+    const copies = await copiesOf(services, scope);
+    return { serverId, copies: copies.map((path) => `${path} on ${shares.address}`) };
   });
-  return async (scope) => calls.rollCall.ask(scope, await eraseLinked(scope));
+  return async (scope) => {
+    const answers = await eraseLinked({ ...scope, wantsCopies: true });
+    const ids = answers.map((it) => (typeof it === 'string' ? it : it.serverId));
+    await calls.rollCall.ask(scope, ids);
+    return answers.flatMap((it) => (typeof it === 'string' ? [] : it.copies));
+  };
+}
+
+async function copiesOf(
+  { app, logs, storeWaits, copiesAside }: Services,
+  { except = [] }: ErasedScope,
+): Promise<readonly string[]> {
+  if (copiesAside === undefined) return [];
+  const followed = [logs.state, ...logs.all()].map(({ partition }) => partition.client.topic);
+  const topics = [...new Set([...app.topics.keys(), ...followed])];
+  const copies = copiesAside(topics.filter((it) => !except.includes(it)));
+  await storeWaits.unlessDiskHangs(copies);
+  return copies;
 }
 
 async function eraseOwn(

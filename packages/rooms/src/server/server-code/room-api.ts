@@ -189,12 +189,12 @@ export interface ServerRoom {
   ): Promise<boolean>;
   /**
    * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
-   * with its edits and the errors of handlers for it. Both are false if the room has no such event.
+   * with its edits and the errors of handlers for it. Both are false if the room has no such event. `copies` is as in `delete`.
    */
   erase(
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
-  ): Promise<{ readonly isFound: boolean; readonly isErased: boolean }>;
+  ): Promise<{ readonly isFound: boolean; readonly isErased: boolean; readonly copies?: readonly string[] }>;
   /** Stores a file, and resolves with the reference to write into a record of this room. No limit applies. */
   attach(body: FileSource, options: AttachFileOptions): Promise<FileRef>;
   /**
@@ -208,7 +208,8 @@ export interface ServerRoom {
   members(): OnlineMember[];
   /**
    * Deletes the records of the room in all topics, and in the browsers. `isErased` tells whether the cluster also
-   * removes all of them from its files. Apache Kafka keeps the events until their retention ends.
+   * removes all of them from its files. Apache Kafka keeps the events until their retention ends. It is also false if there
+   * are `copies`: folders with replaced or damaged logs, which you have to delete yourself.
    */
-  delete(): Promise<{ readonly isErased: boolean }>;
+  delete(): Promise<{ readonly isErased: boolean; readonly copies?: readonly string[] }>;
 }

@@ -102,8 +102,8 @@ export function roomOwner(
     }),
     async erase(request) {
       const result = await erase(request);
-      if (result.isFound) await eraseStores({ room: request.room, isOfEvent: true });
-      return result;
+      if (!result.isFound) return result;
+      return despite(await eraseStores({ room: request.room, isOfEvent: true }), result);
     },
     finish: atRoom(services, 'finish erasure', async (erasure) => {
       const { otherTopics } = services;
@@ -118,8 +118,10 @@ export function roomOwner(
     }),
     async delete(request) {
       const result = await remove(request);
-      await eraseStores({ room: request.room });
-      return result;
+      return despite(await eraseStores({ room: request.room }), result);
     },
   };
 }
+
+const despite = <Result>(copies: readonly string[], result: Result): Result =>
+  copies.length === 0 ? result : { ...result, isErased: false, copies };
