@@ -132,6 +132,41 @@ it.each([
   expect(await reach(world)).toEqual(['accepted', 'pending']);
 });
 
+it.each([
+  ['nothing', false, ['accepted']],
+  ['nothing', true, ['accepted']],
+  ['the user', false, []],
+  ['the user', true, []],
+  ['the room', false, []],
+])(
+  'a new app erases %s, and denies the room: %s. The writes put aside are then %j',
+  async (erased, isDenied, expected) => {
+    const { world, page, writeAndLeave, reach } = await start();
+    const texts = async (): Promise<string[]> => {
+      const aside = await page.storage.transact('read', (all) => all.get('former app', 1));
+      const bodies = (aside as { body: Uint8Array }[]).map(({ body }) => Buffer.from(body));
+      return bodies.flatMap((body) => /accepted/.exec(body.toString()) ?? []);
+    };
+    await writeAndLeave();
+    await whileStopped(world, async () => {
+      world.brokers[0]!.disk.replace();
+      for (const node of world.servers) {
+        node.store.lose();
+        if (isDenied) node.app = { ...node.app, rulesOf: () => undefined };
+      }
+    });
+    await reach(world);
+    expect(await texts()).toEqual(['accepted']);
+    const server = world.servers[0]!.server!;
+    if (erased === 'the user') await world.result(server.eraseAuthor('ann'));
+    if (erased === 'the room') await world.result(server.room(ROOM).delete());
+    page.setOffline(true);
+    await world.wait(1_000);
+    await reach(world);
+    expect(await texts()).toEqual(expected);
+  },
+);
+
 it('a new token in the query needs no server, and no query is stored or told', async () => {
   const { world, page, claim, publish } = await start();
   await page.lead({ address: 's1?access_token=secret1&tenant=secret7' });

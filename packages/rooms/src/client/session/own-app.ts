@@ -244,7 +244,7 @@ export async function admitApp(
     const { addresses, parameters, isQueryStrict } = await readApp(transaction);
     const aside = isBack && ((await transaction.get(FORMER_APP, 1)) as KeptWrite[] | undefined);
     const onKept = aside && (await outbox.keep(transaction, aside));
-    if (isBack || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
+    if (isOlder || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
     const dropped = own && (isOther || takesOver) && addresses.find((it) => it !== own);
     if (dropped) {
       const unnamed = takesOver || isOlder ? dropped : undefined;

@@ -13,6 +13,7 @@ import type { RoomStorage } from '../storage/storage.ts';
 import { AddressCheck, type Addresses } from './address-check.ts';
 import { Checker } from './checker.ts';
 import { Delays } from './delays.ts';
+import { FormerAppReview } from './former-app.ts';
 import { Outbox } from './outbox.ts';
 import { admitApp } from './own-app.ts';
 import type { Interest } from './part.ts';
@@ -140,7 +141,8 @@ export class RoomSession {
     const checker: Checker = new Checker(context, this.#rooms);
     cache.onLacking = (key) => (this.#connection === 'online' ? checker.add(key) : undefined);
     const addresses: AddressCheck = new AddressCheck(context, this.#storage, this.#delays, options);
-    this.#whileOnline = [this.#recovery, addresses, sender, reviewer, checker];
+    const formerApp = new FormerAppReview(context, this.#storage);
+    this.#whileOnline = [this.#recovery, addresses, sender, reviewer, checker, formerApp];
     server.wake();
   }
 

@@ -3,7 +3,7 @@ import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
 import { frameHead } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
-import { deletedMs, verify } from '../log/history.ts';
+import { deletedMs, erasedMs, verify } from '../log/history.ts';
 import { TakenBack } from '../log/taken-back.ts';
 import { COSTS } from '../users/accounts.ts';
 import { forgetCalls } from '../users/rule-calls.ts';
@@ -133,6 +133,11 @@ export class PageChecks {
   async #answer(check: Check, mayRead: boolean): Promise<FromServer> {
     const { services, output, account } = this.#page;
     const { id, room, topic } = check;
+    // Without receipts the page asks about writes to a replaced app. Only the user's erasure voids those in a denied room.
+    if (check.type === 'verify' && check.receipts.length === 0 && !mayRead) {
+      const voidUpToMs = await erasedMs(services.logs, topic, account.id);
+      return { type: 'verified', id, lost: 0, voidUpToMs };
+    }
     if (check.type === 'verify') {
       if (!mayRead) return { type: 'verified', id, lost: 0, voidUpToMs: Number.MAX_SAFE_INTEGER };
       const claim = {

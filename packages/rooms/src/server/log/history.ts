@@ -44,9 +44,17 @@ export async function deletedMs(
     Math.max(rooms.get(room).deletedAt, events.erasedAt(room, author)),
   );
   const [mark] = offset < 0 ? [] : (await partition.read(room, [offset])).records;
-  const erasure = await logs.state.partition.row(ERASURES, `${topic}|${author}`);
-  return (mark || erasure) && Math.max(mark?.timestampMs ?? 0, erasure?.timestampMs ?? 0);
+  const erasureMs = await erasedMs(logs, topic, author);
+  return mark ? Math.max(mark.timestampMs, erasureMs ?? 0) : erasureMs;
 }
+
+/** When the author was last erased in the topic. */
+export const erasedMs = async (
+  logs: RoomLogs,
+  topic: string,
+  author: string,
+): Promise<number | undefined> =>
+  (await logs.state.partition.row(ERASURES, `${topic}|${author}`))?.timestampMs;
 
 /** An erasure leaves no mark in a room where a restore has lost all of the author's records. Pages still have these. */
 export const noteErasure = (logs: RoomLogs, topic: string, author: string): Promise<void> =>
