@@ -777,7 +777,7 @@ it('warns when a restore of only the database takes back changes', async () => {
   expect(logged.join()).toContain('accepted mutations');
 });
 
-it('erases deleted rows that have reached the log without an author', async () => {
+it('erases deleted and changed rows that have reached the log without an author', async () => {
   const { pool, db, serve } = await start();
   await using folder = await temporaryFolder();
   await pool.query("update orders set status = 'text of ' || id");
@@ -796,6 +796,11 @@ it('erases deleted rows that have reached the log without an author', async () =
     .poll(() => [1, 2, 3].map((id) => isStored(`text of ${id}`)), { timeout: 30_000 })
     .toEqual([false, false, true]);
   expect(await rows()).toEqual({ 2: 'anew', 3: 'text of 3' });
+  await pool.query("update orders set status = '' where id = 3");
+  await rows();
+  expect(await broker.eraseAuthor('tim')).toEqual({ isErased: true, records: 1, remaining: [] });
+  await expect.poll(() => isStored('text of 3'), { timeout: 30_000 }).toBe(false);
+  expect(await rows()).toEqual({ 2: 'anew', 3: '' });
   await stop();
 });
 

@@ -28,6 +28,7 @@ import {
   type PostponeFilesOfOwner,
 } from './postponed-files.ts';
 import { eraseReadMarkers } from './read-markers.ts';
+import { noteSearched } from './replaced-rows.ts';
 import { judgeRow, type RowPolicy } from './row-judge.ts';
 import type { EraseStores } from './stores.ts';
 import { atPartition, type Call, type InPartition } from '../peers/calls/api.ts';
@@ -222,6 +223,11 @@ async function eraseEverywhere(
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
   for (const path of await parts.eraseStores({ except: spared }))
     remaining.push({ topic: '(copies)', records: 0, until: `you delete the folder ${path}` });
+  const open = new Set(remaining.map((it) => it.topic));
+  await inSteps(open.has(topic) ? [] : plans, async (plan) => {
+    const searched = plan.replaced?.searched;
+    if (searched && !open.has(plan.topic)) await noteSearched(services, plan, searched);
+  });
   if (overtaken.length > 0 && (await hasHadFiles(services)))
     throw new Overtaken(
       'the author has written since, so files that are in use stay: call eraseAuthor again to erase all',
@@ -238,14 +244,15 @@ function shownEdits(topic: string, plans: readonly Plan[]): Remaining[] {
 }
 
 function erasedRowsOf(plans: readonly Plan[], topic: string): ErasedRows {
-  const byRoom = new Map<string, Set<string>>();
-  for (const { row, action } of plans.flatMap((plan) => (plan.topic === topic ? plan.rows : []))) {
-    if (action === 'keep') continue;
-    const [, table] = splitName(row.topic);
-    byRoom.set(
-      row.room,
-      (byRoom.get(row.room) ?? new Set<string>()).add(storedKeyOf(table, row.key)),
-    );
+  const byRoom = new Map<string, Map<string, number>>();
+  for (const { rows, replaced } of plans.filter((plan) => plan.topic === topic)) {
+    for (const [room, ends] of replaced?.rooms ?? []) byRoom.set(room, new Map(ends));
+    for (const { row, action } of rows) {
+      if (action === 'keep') continue;
+      const [, table] = splitName(row.topic);
+      const ends = byRoom.get(row.room) ?? new Map<string, number>();
+      byRoom.set(row.room, ends.set(storedKeyOf(table, row.key), Infinity));
+    }
   }
   return byRoom;
 }

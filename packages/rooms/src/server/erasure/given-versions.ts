@@ -87,8 +87,8 @@ export async function eraseGivenOfRoom(
   return count;
 }
 
-/** By room, the stored keys of the rows whose versions all go, whoever has written them. */
-export type ErasedRows = ReadonlyMap<string, ReadonlySet<string>>;
+/** By room and stored key, the offset below which the versions of a row go, whoever has written them. */
+export type ErasedRows = ReadonlyMap<string, ReadonlyMap<string, number>>;
 
 /** `topics` has those in which the author is erased. */
 export async function eraseGivenOfAuthor(
@@ -124,7 +124,7 @@ export async function eraseGivenOfAuthor(
         'lose',
         ({ key, offset }, writer) =>
           (writer === author && !isNewer(topicOfShelf(shelf), room, offset)) ||
-          rows.get(room)?.has(key) === true,
+          offset < (rows.get(room)?.get(key) ?? 0),
       );
   }
   return count;

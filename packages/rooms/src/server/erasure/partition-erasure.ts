@@ -2,8 +2,8 @@
 import type { InPartition } from '../peers/calls/api.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
-import { deletedRowsOf } from './deleted-rows.ts';
 import { NOBODY, erasureMarks } from './files.ts';
+import { replacedRowsOf, type ReplacedRows } from './replaced-rows.ts';
 import { RowPlan, type Policies } from './row-plan.ts';
 import { eraseSingle } from './single-records.ts';
 import { inSteps, visitAt } from './steps.ts';
@@ -13,12 +13,13 @@ const SMALL_WRITES_PER_STEP = 500;
 
 export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasResults'> {
   readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
-  /** For each room with records to erase, the keys of all rows that the author has written, or may have (deleted-rows.ts). */
+  /** For each room with records to erase, the keys of all rows that the author has written, or may have (replaced-rows.ts). */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
-  /** A peer of an earlier release leaves out these three. */
+  /** A peer of an earlier release leaves out these four. */
   readonly newerAt?: Survey['newerAt'];
   readonly edited?: Survey['edited'];
   readonly hasSingles?: boolean;
+  readonly replaced?: ReplacedRows;
 }
 
 export interface PartitionErasure extends InPartition, Policies {
@@ -40,12 +41,13 @@ export async function erasePartition(
 ): Promise<ErasedPartition | undefined> {
   const log = services.logs.logAt(request);
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
-  const deleted = await deletedRowsOf(services, log.partition, survey.end);
+  const replaced = await log.partition.despiteDamage(() =>
+ replacedRowsOf(services, log.partition, request.author, survey.end));
   const keys = new Map(Array.from(survey.rooms, ([room, found]) => [room, found.keys]));
-  for (const [room, purged] of deleted.rooms)
+  for (const [room, purged] of replaced.rooms)
     keys.set(room, new Set([...(keys.get(room) ?? []), ...purged.keys()]));
   const isApproved = await request.approve({
-    records: survey.records + deleted.records,
+    records: survey.records + replaced.records,
     lastOffset: survey.lastOffset,
     hasResults: survey.hasResults,
     newerAt: survey.newerAt,
@@ -53,14 +55,17 @@ export async function erasePartition(
     hasSingles: survey.singles.size > 0,
     rows: rows.map(({ row, action }) => ({ row, action })),
     keys,
+    replaced,
   });
   if (!isApproved) return undefined;
   const erased = await carryOut(services, survey, rows);
-  await inSteps([...deleted.rooms], async ([room, purged]) => {
+  // These marks could take the evidence by which the next call finds an unsettled row.
+  if (!erased.isSettled) return erased;
+  await inSteps([...replaced.rooms], async ([room, purged]) => {
     for (const mark of erasureMarks(0, purged))
       await services.serverWriter.append(log, { room, key: null, author: NOBODY }, mark);
   });
-  return { ...erased, hasPurgedRows: erased.hasPurgedRows || deleted.records > 0 };
+  return { ...erased, hasPurgedRows: erased.hasPurgedRows || replaced.rooms.size > 0 };
 }
 
 async function planOf(

@@ -12,9 +12,10 @@ import { headerText } from '../../records/changes.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
+import { NOBODY } from '../erasure/files.ts';
 import { isOutage } from '../failure-policy.ts';
 import { awaitedBy } from '../files/contents/errors.ts';
-import { changeIn, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import { changeIn, erasedBefore, eventDigestIn, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { REPEATED_HEADER } from '../log/given-versions.ts';
@@ -161,7 +162,9 @@ export class HandlerCalls {
     const { onErased, previous, name } = this.handler;
     if (previous)
       await (await PreviousRows.of(this.#services, name, attempt.partition)).erase(mark);
-    if (onErased === undefined) return undefined;
+    // Such a mark takes only earlier versions of rows, and no user's records.
+    const isOfNobody = mark.author === NOBODY && erasedBefore(mark) === 0;
+    if (onErased === undefined || isOfNobody) return undefined;
     const { room, timestampMs, offset } = mark;
     const { partition, overtakenUntil } = attempt;
     const erasure: HandledErasure =
