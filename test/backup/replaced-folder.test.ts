@@ -23,7 +23,11 @@ it('a broker warns of the data that a restore has put aside', async () => {
 it('erasures report the copies of logs in the data folder, until those are deleted', async () => {
   await using folder = await temporaryFolder();
   const notes = topic('notes', { keep: 'forever', partitions: 1, value: z.string() });
-  const app = defineApp({ topics: { notes }, authenticate: () => undefined, rooms: { ':name': { read: () => true } } });
+  const app = defineApp({
+    topics: { notes },
+    authenticate: () => undefined,
+    rooms: { ':name': { read: () => true } },
+  });
   await using broker = await startBroker({ app, port: 0, dataDir: folder.path });
   const room = broker.room('a');
   const eraseAll = async () => [

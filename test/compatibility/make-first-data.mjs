@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -29,6 +29,7 @@ import { makeFileIndex } from './file-index/make.mjs';
 import { makeLostFiles } from './file-index/make-lost.mjs';
 import { makeFileRemovals } from './file-index/make-removals.mjs';
 import { makeServers } from './servers/make.mjs';
+import { makeSearchedRows } from './searched-rows/make.mjs';
 import { makeSqliteBlocks } from './sqlite-blocks/make.mjs';
 import { makeStoredAnswers } from './stored-answers/make.mjs';
 import { makeUnfinished } from './unfinished/make.mjs';
@@ -559,6 +560,7 @@ const MAKERS = {
   'lost-files': () => makeLostFiles(writeProgram),
   'file-removals': () => makeFileRemovals(writeProgram),
   unfinished: () => makeUnfinished(writeProgram),
+  'searched-rows': () => makeSearchedRows(writeProgram),
   'sqlite-blocks': () => makeSqliteBlocks(writeProgram),
 
   ...clientDataMakers(writeProgram),

@@ -215,7 +215,9 @@ describe('after a restore', () => {
       await comeBack(ann);
       expect(await texts()).toEqual(['new', 'one']);
       const files = [...world.brokers[0]!.disk.memory.files.values()];
-      expect(files.filter((it) => Buffer.from(it.read(0, it.sizeBytes)).includes('private'))).toEqual([]);
+      expect(
+        files.filter((it) => Buffer.from(it.read(0, it.sizeBytes)).includes('private')),
+      ).toEqual([]);
     },
   );
 

@@ -81,7 +81,8 @@ it("takes another user's version only if plain SQL has changed the row of a tabl
   await write({ a: '' });
   await write({ b: '' }, { author: 'cid' });
   await write({ c: '' }, { isOfTable: false });
-  for (const value of ['text of d', '']) await world.result(room.publish(people, { key: 'd', value }));
+  for (const value of ['text of d', ''])
+    await world.result(room.publish(people, { key: 'd', value }));
   expect(await erase()).toEqual({ isErased: true, records: 1, remaining: [] });
   expect(await stored()).toEqual(['text of b', 'text of c', 'text of d']);
 });

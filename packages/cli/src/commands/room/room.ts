@@ -122,7 +122,9 @@ export function remove(
         files =
           'its attached files stay until a version of the app with `files` runs (docs/reference/files.md)';
       if (options.json)
-        await writeJson(world, [{ room: name, deleted: true, records, isErased, leavesFiles, copies }]);
+        await writeJson(world, [
+          { room: name, deleted: true, records, isErased, leavesFiles, copies },
+        ]);
       else await printMessage(world, `deleted ${name} with ${content}; ${files}`);
     }
     return EXIT_OK;

@@ -42,7 +42,8 @@ export async function erasePartition(
   const log = services.logs.logAt(request);
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
   const replaced = await log.partition.despiteDamage(() =>
- replacedRowsOf(services, log.partition, request.author, survey.end));
+    replacedRowsOf(services, log.partition, request.author, survey.end),
+  );
   const keys = new Map(Array.from(survey.rooms, ([room, found]) => [room, found.keys]));
   for (const [room, purged] of replaced.rooms)
     keys.set(room, new Set([...(keys.get(room) ?? []), ...purged.keys()]));

@@ -65,7 +65,8 @@ export async function replacedRowsOf(
     await partition.ask((store) => rows.forEach((row) => judge(store, row)));
     for (const { room, key } of start > 0 ? rows : []) {
       let last = -1;
-      const see = (offset: number): void => void (offset < start && (last = Math.max(last, offset)));
+      const see = (offset: number): void =>
+        void (offset < start && (last = Math.max(last, offset)));
       await partition.ask((store) => store.versions(room, [key!], see));
       if (last >= 0) earlier.add(last);
     }

@@ -194,7 +194,11 @@ export interface ServerRoom {
   erase(
     of: Topic<never, never, unknown, unknown> | string,
     event: { readonly offset: number },
-  ): Promise<{ readonly isFound: boolean; readonly isErased: boolean; readonly copies?: readonly string[] }>;
+  ): Promise<{
+    readonly isFound: boolean;
+    readonly isErased: boolean;
+    readonly copies?: readonly string[];
+  }>;
   /** Stores a file, and resolves with the reference to write into a record of this room. No limit applies. */
   attach(body: FileSource, options: AttachFileOptions): Promise<FileRef>;
   /**
