@@ -66,3 +66,20 @@ describe.each(targets)('a move with the same offsets to $name', ({ start }) => {
       await expect(attempt()).rejects.toThrow('has records that this move has not written');
   });
 });
+
+it('the target erases the records that the source has erased since they were copied', async () => {
+  const [source, target] = [connectTo(await startOdradek()), connectTo(await startOdradek())];
+  await new Admin(source).createTopic({ name: TOPIC, partitions: 1 });
+  const producer = new Producer(source);
+  const key = utf8Encode('room|');
+  await producer.send(TOPIC, { key, value: utf8Encode('private') });
+  const { move } = await startMove(source, target, [TOPIC]);
+  await move.follow(() => move.lag === 0);
+  expect(await contentOf(target)).toHaveLength(1);
+  const headers = [{ key: 'odradek.mark', value: utf8Encode('deleted') }];
+  await producer.send(TOPIC, { key, value: null, headers });
+  await producer.close();
+  await new Admin(source).alterConfig({ topic: TOPIC }, { 'odradek.erase.request': '1' });
+  await move.switchOver();
+  await expect.poll(() => contentOf(target), { timeout: 30_000 }).toEqual([]);
+});

@@ -44,7 +44,7 @@ export class Move {
   readonly fileStores: readonly string[];
   readonly #source: Cluster;
   readonly #target: Cluster;
-  readonly #options: MoveOptions;
+  readonly #options: MoveOptions & MovedTopics;
   readonly #copier: Copier;
   readonly #groups: GroupOffsets;
   readonly #partitions: readonly TopicPartition[];

@@ -14,7 +14,7 @@ import { pause } from '../errors/retry.ts';
 import type { GroupOffsets } from './group-offsets.ts';
 import { MoveRefused } from './move-refused.ts';
 import { isReading, logEnds, setPaused } from './paused-topics.ts';
-import { finishTopic } from './target-topic.ts';
+import { copyErasure, finishTopic } from './target-topic.ts';
 
 const REPORT_AFTER_MS = 5000;
 /** An app's servers keep its partitions until they stop. It has no records, so they have nothing to commit. */
@@ -24,6 +24,7 @@ export interface SwitchOptions {
   readonly source: Cluster;
   readonly target: Cluster;
   readonly topics: readonly string[];
+  readonly withSameOffsets: ReadonlySet<string>;
   readonly partitions: readonly TopicPartition[];
   readonly groups: GroupOffsets;
   readonly copiedTo: (partition: TopicPartition) => number | undefined;
@@ -42,6 +43,8 @@ export async function switchOver(options: SwitchOptions): Promise<void> {
     await awaitReaders(options);
     await groups.copy({ isLast: true });
     for (const topic of topics) await finishTopic(new Admin(source), new Admin(target), topic);
+    for (const topic of topics.filter((it) => options.withSameOffsets.has(it)))
+      await copyErasure(new Admin(source), new Admin(target), topic, notify);
   } catch (error) {
     await setPaused(source, topics, false).catch((cause: unknown) =>
       notify(

@@ -6,6 +6,7 @@
 import { ErrorCode } from '@odradek/protocol';
 import type { Admin } from '../admin/admin.ts';
 import type { ConfigChange } from '../admin/configs.ts';
+import { isForbiddenSetting } from '../admin/create-as-allowed.ts';
 import type { TopicMetadata } from '../cluster/cluster.ts';
 import { BrokerError } from '../errors/errors.ts';
 import { MoveRefused } from './move-refused.ts';
@@ -14,6 +15,7 @@ type Configs = Readonly<Record<string, string>>;
 
 /** Keys of Odradek's own, which mean nothing at another cluster. */
 const OWN_PREFIX = 'odradek.';
+const ERASE = 'odradek.erase.request';
 const UNLIMITED = '9223372036854775807';
 const KAFKA_MESSAGE_BYTES = 1_048_588;
 
@@ -109,6 +111,26 @@ export async function finishTopic(source: Admin, target: Admin, name: string): P
   const changes: Record<string, ConfigChange> = {};
   for (const key of [...Object.keys(WHILE_COPYING), SIZE]) changes[key] = configs[key] ?? null;
   await target.alterConfig({ topic: name }, changes);
+}
+
+/**
+ * The copy may have got records before the source erased them. It has their marks, too, but these need the setting. Marks name
+ * offsets, so this is only for a topic that keeps those.
+ */
+export async function copyErasure(
+  source: Admin,
+  target: Admin,
+  name: string,
+  notify: (text: string) => void,
+): Promise<void> {
+  const request = (await source.topicConfig(name)).find((it) => it.name === ERASE)?.value ?? '-1';
+  if (request === '-1') return;
+  await target.alterConfig({ topic: name }, { [ERASE]: request }).catch((error: unknown) => {
+    if (!isForbiddenSetting(error)) throw error;
+    notify(
+      `${name}: the target cannot erase records, so it may keep what the source has erased during the move`,
+    );
+  });
 }
 
 const isError = (error: unknown, code: number): boolean =>
