@@ -42,7 +42,7 @@ it('erasures report the copies of logs in the data folder, until those are delet
     expect(await eraseAll()).toMatchObject([
       { isErased: false, copies: [path] },
       { isErased: false, copies: [path] },
-      { isErased: false, remaining: [{ until: `you delete the folder ${path}` }] },
+      { isErased: false, copies: [path], remaining: [{ until: `you delete the folder ${path}` }] },
     ]);
     await rm(path, { recursive: true });
   }

@@ -48,6 +48,8 @@ export interface AuthorErasure {
     /** In words, such as "compaction removes them". */
     readonly until: string;
   }[];
+  /** The folders with replaced or damaged logs, which you have to delete yourself. `remaining` has them, too. */
+  readonly copies?: readonly string[];
   /** Only in a dry run. If any action is 'unclear', a real run rejects. */
   readonly rows?: readonly (Omit<AuthoredRow, 'value'> & {
     readonly action: 'erase' | 'keep' | 'replace' | 'unclear';

@@ -169,8 +169,13 @@ async function eraseAuthor(
   );
   const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows, lastOffsets };
   return begin(erasure, async () => {
-    const remaining = await eraseEverywhere(parts, erasure, chosen, plans, policies);
-    return { isErased: remaining.length === 0, records, remaining };
+    const { remaining, copies } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
+    return {
+      isErased: remaining.length === 0,
+      records,
+      remaining,
+      ...(copies.length > 0 && { copies }),
+    };
   });
 }
 
@@ -180,7 +185,7 @@ async function eraseEverywhere(
   chosen: readonly string[],
   plans: readonly Plan[],
   policies: ReadonlyMap<string, RowPolicy>,
-): Promise<Remaining[]> {
+): Promise<{ readonly remaining: readonly Remaining[]; readonly copies: readonly string[] }> {
   const { services } = parts;
   await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
   if (await hasHadFiles(services)) await parts.listFiles(author);
@@ -221,7 +226,8 @@ async function eraseEverywhere(
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
   if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
-  for (const path of await parts.eraseStores({ except: spared }))
+  const copies = await parts.eraseStores({ except: spared });
+  for (const path of copies)
     remaining.push({ topic: '(copies)', records: 0, until: `you delete the folder ${path}` });
   const open = new Set(remaining.map((it) => it.topic));
   await inSteps(open.has(topic) ? [] : plans, async (plan) => {
@@ -232,7 +238,7 @@ async function eraseEverywhere(
     throw new Overtaken(
       'the author has written since, so files that are in use stay: call eraseAuthor again to erase all',
     );
-  return remaining;
+  return { remaining, copies };
 }
 
 function shownEdits(topic: string, plans: readonly Plan[]): Remaining[] {
