@@ -162,9 +162,9 @@ export class HandlerCalls {
     const { onErased, previous, name } = this.handler;
     if (previous)
       await (await PreviousRows.of(this.#services, name, attempt.partition)).erase(mark);
+    if (onErased === undefined) return undefined;
     // Such a mark takes only earlier versions of rows, and no user's records.
-    const isOfNobody = mark.author === NOBODY && erasedBefore(mark) === 0;
-    if (onErased === undefined || isOfNobody) return undefined;
+    if (mark.author === NOBODY && erasedBefore(mark) === 0) return undefined;
     const { room, timestampMs, offset } = mark;
     const { partition, overtakenUntil } = attempt;
     const erasure: HandledErasure =
