@@ -48,7 +48,7 @@ async function start() {
       return work();
     },
   };
-  const eraseStores = async (): Promise<void> => void logs.steps.push('all stores');
+  const eraseStores = async (): Promise<string[]> => (logs.steps.push('all stores'), []);
   const eraser = authorEraser(logs.services(), eraseStores, unfinished as never);
   const cards = logs.partition('cards');
   return {
@@ -425,7 +425,7 @@ describe('the stores of peers', () => {
     vi.spyOn(cards, 'whenErased').mockRejectedValue(new Error('the disk is full'));
     await expect(eraseStores({})).rejects.toThrow('the disk is full');
     cards.changes.close();
-    await expect(eraseStores({})).resolves.toBeUndefined();
+    await expect(eraseStores({})).resolves.toEqual([]);
   });
 
   it('are not waited for by a server without peers', async () => {
@@ -453,7 +453,7 @@ it.each([
     },
   };
   const unfinished = { during: (_: unknown, work: () => unknown) => work() };
-  const eraser = authorEraser(logs.services({ calls }), async () => {}, unfinished as never);
+  const eraser = authorEraser(logs.services({ calls }), async () => [], unfinished as never);
   await eraser.erase('bob', options as EraseOptions).catch(() => {});
   await settle();
   expect(answers.map(({ state, result }) => [state, result !== undefined])).toEqual(
