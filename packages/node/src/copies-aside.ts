@@ -13,7 +13,10 @@ export async function copiesAside(directory: string, topics: readonly string[]):
   const prefixes = new Set(topics.map((topic) => topic.slice(0, TOPIC_LENGTH_MAX)));
   const isDamagedLog = (name: string): boolean =>
     prefixes.has(/^(.+)-\d+\.[^.]+-stray$/.exec(name)?.[1] ?? '');
-  return (await readdir(directory))
+  const names = await readdir(directory).catch((error: NodeJS.ErrnoException) =>
+    error.code === 'ENOENT' ? [] : Promise.reject(error),
+  );
+  return names
     .filter((name) => isReplacedData(name) || isDamagedLog(name))
     .map((name) => join(directory, name));
 }
