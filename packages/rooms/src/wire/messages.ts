@@ -14,6 +14,8 @@ export const HELLO_BYTES_MAX = 16_384;
 export const PAGE_RECORDS_MAX = 1000;
 /** The most writes that one `verify` may name. */
 export const VERIFIED_MAX = 500;
+/** The `voidUpToMs` of a room that the user may not read. */
+export const DENIED_MS: number = Number.MAX_SAFE_INTEGER;
 /** A server remembers only the latest so many tags of a page's `copies`. */
 export const ROOM_TAGS_MAX = 1000;
 export const ROOM_TAG_DIGITS = 16;
@@ -385,9 +387,9 @@ export type FromServer =
       digest?: number | undefined;
     }
   /**
-   * The log lacks the first `lost` writes. With `isRecreated` they belong to an earlier topic of this name, and must not
-   * be sent again. Writes that were accepted up to `voidUpToMs` are not wanted any more: the room was deleted, or the
-   * user may not read it.
+   * The log lacks the first `lost` writes. With `isRecreated` they must not be sent again: they belong to an earlier topic
+   * of this name, or the user may not read the room. Writes that were accepted up to `voidUpToMs` are not wanted any more:
+   * the room was deleted, or the user may not read it.
    */
   | { type: 'verified'; id: number; lost: number; isRecreated?: boolean; voidUpToMs?: number }
   /**

@@ -86,6 +86,26 @@ describe('after a restore', () => {
     },
   );
 
+  it.each(['joined', 'not joined'])(
+    'the loss of writes is reported in a room that is denied by now (%s)',
+    async (how) => {
+      const { world, rules, open, accepted, events } = await start();
+      const { page, front, room, refused, kept, comeBack } = await open('ann');
+      if (how === 'joined') watched(room.timeline(messages));
+      await accepted(front.room('team/2').publish(messages, { value: 'intact' }));
+      const restore = await backUp(world);
+      await accepted(room.publish(messages, { value: 'lost' }));
+      page.setOffline(true);
+      await restore();
+      for (const denied of [name, 'team/2']) rules.banned.add(`ann ${denied}`);
+      await comeBack();
+      expect(page.errors).toMatchObject([
+        { errorName: 'RecordsLost', room: name, reason: expect.stringContaining('may not read') },
+      ]);
+      expect([await events(), refused, await kept()]).toEqual([[], [], 0]);
+    },
+  );
+
   it('rooms without a pending write recover too, also from a second restore', async () => {
     const { world, open, accepted, events } = await start();
     const { page, front, comeBack } = await open('ann');

@@ -3,7 +3,7 @@
  * again. A room's new writes wait until then. So they never overtake lost ones, and never hide a loss behind them.
  */
 import { messageOf } from '@odradek/client/client-errors';
-import { VERIFIED_MAX } from '../../wire/messages.ts';
+import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { KeptLane } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
@@ -154,7 +154,9 @@ export class Recovery {
     await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
     outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);
-    const why = isRecreated ? 'the topic was created again' : 'some are not kept here any more';
+    const cause =
+      voidUpToMs === DENIED_MS ? 'you may not read the room' : 'the topic was created again';
+    const why = isRecreated ? cause : 'some are not kept here any more';
     const reason = `the server has lost records that it had accepted from here for ${lane.topic}, and they cannot be sent again: ${why}`;
     report({ errorName: 'RecordsLost', reason }, lane.room);
   }

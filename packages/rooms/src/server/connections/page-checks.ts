@@ -2,7 +2,7 @@
 import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
 import { frameHead } from '../../wire/frames.ts';
-import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
+import { DENIED_MS, type FromPage, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import { deletedMs, verify } from '../log/history.ts';
 import { TakenBack } from '../log/taken-back.ts';
 import { COSTS } from '../users/accounts.ts';
@@ -114,9 +114,7 @@ export class PageChecks {
     if (mayRead && services.app.topics.has(topic) && !services.app.topics.get(topic)!.hasSets)
       await found.find();
     allowance.take('requestsPerSecond', Math.floor(found.cost / RECORDS_PER_REQUEST));
-    const voidUpToMs = mayRead
-      ? await deletedMs(services.logs, review, account.id)
-      : Number.MAX_SAFE_INTEGER;
+    const voidUpToMs = mayRead ? await deletedMs(services.logs, review, account.id) : DENIED_MS;
     const { gone, edited, position, hasMore } = found;
     const body = joined(edited.map(({ encoded }) => encoded));
     const answer: FromServer = {
@@ -134,13 +132,15 @@ export class PageChecks {
     const { services, output, account } = this.#page;
     const { id, room, topic } = check;
     if (check.type === 'verify') {
-      if (!mayRead) return { type: 'verified', id, lost: 0, voidUpToMs: Number.MAX_SAFE_INTEGER };
+      if (problemOfRoom(room) !== undefined)
+        return { type: 'verified', id, lost: 0, voidUpToMs: DENIED_MS };
       const claim = {
         room,
         topic,
         writer: output.writer!,
         author: account.id,
         receipts: check.receipts,
+        isDenied: !mayRead,
       };
       return { type: 'verified', id, ...(await verify(services.logs, claim)) };
     }

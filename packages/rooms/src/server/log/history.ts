@@ -1,5 +1,5 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
-import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
+import { DENIED_MS, type FromServer, type MessageOf, type Receipt } from '../../wire/messages.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { RoomLogs } from './room-logs.ts';
 
@@ -16,6 +16,8 @@ export interface Claim {
   readonly author: string;
   /** Newest first. */
   readonly receipts: readonly Receipt[];
+  /** The author may not read the room, and so must not learn whether it was deleted. */
+  readonly isDenied?: boolean;
 }
 
 /** A restore removes the end of a log. So behind a write that is there, all earlier ones are. */
@@ -29,6 +31,8 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
     if (receipt[2] <= (voidUpToMs ?? -1) || !(await isLost(partition, claim, receipt))) break;
     lost++;
   }
+  if (claim.isDenied)
+    return { lost, ...(lost > 0 && { isRecreated: true }), voidUpToMs: DENIED_MS };
   const isRecreated = lost > 0 && claim.receipts[0]![2] < ((await logs.createdMs(partition)) ?? 0);
   return { lost, ...(isRecreated && { isRecreated }), voidUpToMs };
 }
@@ -36,12 +40,12 @@ export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification
 /** Offsets repeat after a restore, so only the time tells whether a deletion, or an erasure of the author, has come after a write. */
 export async function deletedMs(
   logs: RoomLogs,
-  { topic, room }: Pick<Claim, 'topic' | 'room'>,
+  { topic, room, isDenied }: Pick<Claim, 'topic' | 'room' | 'isDenied'>,
   author: string,
 ): Promise<number | undefined> {
   const { partition } = logs.of(topic, room);
   const offset = await partition.ask(({ rooms, events }) =>
-    Math.max(rooms.get(room).deletedAt, events.erasedAt(room, author)),
+    Math.max(isDenied ? -1 : rooms.get(room).deletedAt, events.erasedAt(room, author)),
   );
   const [mark] = offset < 0 ? [] : (await partition.read(room, [offset])).records;
   const erasure = await logs.state.partition.row(ERASURES, `${topic}|${author}`);
