@@ -1,13 +1,16 @@
 /** Tests `odradek/postgres` against a real server. */
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { postgres, type Postgres } from '@odradek/postgres';
-import { mutation, refuse, type Mutation } from '@odradek/rooms';
+import { mutation, refuse, type Mutation, type RefusedWrite } from '@odradek/rooms';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { watching } from '../../packages/postgres/src/bridge/watch.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { runBlock } from '../readme/run-block.ts';
 import { freePort } from '../support/free-port.ts';
-import { startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { postgresProgram, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 import { startSite } from './tracker-site.ts';
@@ -154,6 +157,30 @@ describe('to the database', () => {
     expect(votes).toEqual(votes.toSorted());
     const again = () => broker.room('sql/1').mutate(inSql.create, 'b', { idempotencyKey: 'b' });
     expect([await again(), await again()]).toMatchObject([{ value: 2 }, { value: 2 }]);
+  });
+
+  it('tells a page of the calls that a restore of only the database has lost', async () => {
+    const { db, pool, broker, bridge, keysIn, caughtUp } = await start();
+    await using folder = await temporaryFolder();
+    const dump = join(folder.path, 'dump');
+    const url = server.urlOf((await pool.query('select current_database() as name')).rows[0].name);
+    await db.syncTable('issues', SYNCED);
+    const first = bridge();
+    const room = (await broker.connectAs({ id: 'ann' })).room('sql/1');
+    const refused: RefusedWrite[] = [];
+    room.onRefused((write) => refused.push(write));
+    await (await room.mutate(inSql.create, 'kept')).settled();
+    await promisify(execFile)(postgresProgram('pg_dump'), ['-Fc', '-f', dump, url]);
+    await (await room.mutate(inSql.create, 'lost')).settled();
+    await first.stop();
+    await promisify(execFile)(postgresProgram('pg_restore'), ['--clean', '-d', url, dump]);
+    bridge();
+    await until(() => refused.length > 0);
+    await caughtUp();
+    expect(await keysIn('sql/1')).toEqual(['kept']);
+    expect(await (await refused[0]!.resend()).settled()).toMatchObject({ state: 'sent', value: 2 });
+    expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'lost' }]);
+    expect(await keysIn('sql/1')).toEqual(['kept', 'lost']);
   });
 
   it('refuses for the data and stores nothing, but waits for a database that is down', async () => {

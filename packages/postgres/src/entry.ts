@@ -6,6 +6,7 @@ import { appStateOf } from './app-state.ts';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
 import { warningOf } from './bridge/objections.ts';
+import { callRecordsOf } from './mutations/missing-calls.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
 import type { Pool } from './pool.ts';
@@ -148,6 +149,7 @@ export function postgres(pool: Pool, host?: ScriptHost): Postgres {
       return {
         ...shared,
         runOutside: outsideFunctionOf(pool, shared.name, run, { ...options, onCommit }),
+        callRecords: callRecordsOf(pool),
       };
     },
     bridge(server, options = {}) {

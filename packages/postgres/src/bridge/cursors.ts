@@ -94,6 +94,8 @@ export class Cursors {
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
   readonly #verified = new Map<string, number>();
   #idAskedMs = -Infinity;
+  /** The one that the log has been told. */
+  #incarnation: string | undefined;
 
   constructor(
     sql: ReservedConnection,
@@ -209,14 +211,19 @@ export class Cursors {
   /** Waits up to `waitMs` for something to collect. */
   async poll(waitMs = 0): Promise<Surveyed> {
     const first = waitMs > 0 ? [watching(this.args, waitMs)] : [];
-    const [polled, [lastNote, hasSignOfFanOut]] = await this.sql.run<[Polled, [number, boolean]]>(
+    const [polled, [lastNote, hasSignOfFanOut, incarnation]] = await this.sql.run<
+      [Polled, [number, boolean, string]]
+    >(
       bookkeeping(
         ...first,
         this.polling,
         LOCALLY_ON_OWN_TABLES,
-        `select json_build_array(${LAST_NOTE}, ${mayFanOut(BULK_NOTES)})::text as answer`,
+        `select json_build_array(${LAST_NOTE}, ${mayFanOut(BULK_NOTES)}, odradek.incarnation())::text as answer`,
       ),
     );
+    // This comes before a reconciliation, because pages forget the calls whose rows it deletes.
+    if (incarnation !== this.#incarnation) await this.log.noteIncarnation(incarnation);
+    this.#incarnation = incarnation;
     const hasManyNotes = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
     return {
       ...(await this.verified(polled)),

@@ -79,7 +79,7 @@ export class Reconciliations {
   #warnOfRestore({ topic, reason, generation }: Cursor): void {
     if (generation > 0 && SIGNS_OF_RESTORE.some((it) => reason.endsWith(it)))
       this.#cursors.port.logger.warn(
-        'rooms differ from their tables. If only Postgres was restored, the accepted mutations since its backup are lost, and pages are not told: see docs/operating/postgres.md',
+        'rooms differ from their tables. If only Postgres was restored, the accepted mutations since its backup are lost, and pages report theirs as refused: see docs/operating/postgres.md',
         { topic, reason },
       );
   }

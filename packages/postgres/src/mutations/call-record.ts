@@ -1,5 +1,5 @@
 /** The statements around a mutation's function. Its verdict commits with its changes, so a repeated call finds that. */
-import type { OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
+import type { AcceptedCall, OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { cursorsOfTopic } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
@@ -34,7 +34,13 @@ const atMost = (setting: string, ms: number): string => `set_config('${setting}'
   nullif(extract(epoch from current_setting('${setting}')::interval) * 1000, 0), ${Math.ceil(ms)}
 )::integer::text, true)`;
 
-export const idOf = ({ user, writer, sequence, room, topic }: Call): string =>
+export const idOf = ({
+  user,
+  writer,
+  sequence,
+  room,
+  topic,
+}: Omit<AcceptedCall, 'acceptedMs'>): string =>
   JSON.stringify([user.id, writer, sequence, room, topic]);
 
 /** Sends all statements in one round trip. */

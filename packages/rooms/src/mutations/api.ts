@@ -5,6 +5,7 @@ import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries/api.ts';
 import type { RelatedRow, Relations } from '../queries/relations/api.ts';
+import type { CallRecords } from './outside-call.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
 type Unchecked = any;
@@ -154,6 +155,8 @@ export interface Mutation<
   readonly run: MutationFunction<In, Out, Args, Result, Unchecked>;
   /** If it is set, the server calls it in place of `run`. */
   readonly runOutside?: OutsideFunction<Args> | undefined;
+  /** @internal Those of the database in which `runOutside` runs. */
+  readonly callRecords?: CallRecords | undefined;
   /** Exists only in the type. */
   readonly accepts?: (user: U) => void;
   /** A call, as the outbox stores it. */

@@ -161,9 +161,17 @@ export type FromPage =
     }
   /**
    * Asks whether the log still has what it has accepted from this writer, newest first. Answered by `verified`, or by
-   * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`.
+   * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`. With `areCalls`, the writes
+   * were confirmed with `isOutside`, and their database is asked instead of the log.
    */
-  | { type: 'verify'; id: number; room: string; topic: string; receipts: readonly Receipt[] }
+  | {
+      type: 'verify';
+      id: number;
+      room: string;
+      topic: string;
+      receipts: readonly Receipt[];
+      areCalls?: boolean;
+    }
   /**
    * Asks which of this writer's records, from the offset `from` on, have text that was taken back behind `after`. Answered
    * by `reviewed`, or by `failed`. The room need not be joined. Only for a server whose `welcome` has `reviews`.
@@ -277,6 +285,8 @@ export type FromServer =
     }
   /** The token expires soon. */
   | { type: 'renew' }
+  /** A database was restarted or restored. The page sends `verify` for its kept writes, as after a connect. */
+  | { type: 'restarted' }
   /** A view may hide rows that the page has stored. It sends `check` for the copies that it does not follow. */
   | { type: 'hidden' }
   /** Files may have been erased in rooms that the page has named in `copies`. It asks about its files there after `delayMs`. */
@@ -390,8 +400,19 @@ export type FromServer =
    * The log lacks the first `lost` writes. With `isRecreated` they must not be sent again: they belong to an earlier topic
    * of this name, or the user may not read the room. Writes that were accepted up to `voidUpToMs` are not wanted any more:
    * the room was deleted, or the user may not read it.
+   *
+   * A database may have lost the calls up to `restartedMs`, so the page asks with `areCalls`, once for each such time. Then
+   * `lostCalls` has the sequences of the lost ones. The page sends them again, and they are refused with `Superseded`.
    */
-  | { type: 'verified'; id: number; lost: number; isRecreated?: boolean; voidUpToMs?: number }
+  | {
+      type: 'verified';
+      id: number;
+      lost: number;
+      isRecreated?: boolean;
+      voidUpToMs?: number;
+      restartedMs?: number | undefined;
+      lostCalls?: readonly number[];
+    }
   /**
    * The page forgets its writes at the offsets `gone`, and those up to `voidUpToMs`, which is as in `verified`. The body has
    * its edited events as they are now. `position` is the next `after`.
@@ -430,6 +451,8 @@ export type FromServer =
       value?: unknown;
       /** Of an edit or a removal. The page keeps it with the write. */
       proof?: string;
+      /** It is a call that has run in a database. */
+      isOutside?: true | undefined;
     }
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
   /**

@@ -2,7 +2,7 @@
  * The session's view of the stored writes. Fronts add writes to the storage, and the outbox reads them from there. It
  * tells an outcome only when that is on the disk, so no crash can take an outcome back.
  */
-import type { Receipt } from '../../wire/messages.ts';
+import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
@@ -119,6 +119,19 @@ export class Outbox {
   /** Resolves when it is stored. */
   revise(revision: Revision): Promise<void> {
     return this.#inTurn(() => this.#saveRevision(revision));
+  }
+
+  /** Makes the calls that a database has lost pending. Other writes of the lane may be accepted meanwhile. */
+  reviveCalls(key: string, sequences: ReadonlySet<number>, restartedMs: number): Promise<void> {
+    return this.#inTurn(async () => {
+      const lane = this.lanes.get(key);
+      if (lane === undefined) return;
+      const kept = await this.keptIn(lane);
+      const lost = kept.filter(({ receipt }) => sequences.has(receipt[0]));
+      const left = kept.map(({ receipt }) => receipt).filter((it) => !sequences.has(it[0]));
+      if (lane.dropped) left.push(lane.dropped);
+      await this.#saveRevision({ lane: { ...lane, restartedMs }, removed: lost, lost, left });
+    });
   }
 
   /** Text in a lane may have been removed or edited. */
@@ -241,7 +254,7 @@ export class Outbox {
   settle(
     sequence: number,
     outcome: WriteOutcome,
-    { acceptedMs, proof }: { readonly acceptedMs?: number; readonly proof?: string } = {},
+    { acceptedMs, proof, isOutside }: Partial<MessageOf<FromServer, 'written'>> = {},
   ): void {
     const write = this.pending.get(sequence);
     if (write === undefined) return;
@@ -249,7 +262,13 @@ export class Outbox {
     // A write that was sent again may have met a removal that has returned before it.
     if (proof || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
       this.onTakenBack(write);
-    const decided = Object.assign({}, write, { outcome, acceptedMs }, proof && { origin: proof });
+    const decided = Object.assign(
+      {},
+      write,
+      { outcome, acceptedMs },
+      proof && { origin: proof },
+      isOutside && { isOutside },
+    );
     this.#decided.set(sequence, withoutAddress(decided));
     this.#saving.request();
   }
@@ -409,15 +428,17 @@ export class Outbox {
       const stored = await Promise.all(
         decided.map(({ sequence }) => readWrite(transaction, head, sequence)),
       );
-      const accepted = decided.flatMap(({ sequence, outcome, acceptedMs, origin }, index) => {
-        const before = stored[index];
-        if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
-          return [];
-        const { room, topic, key, timestampMs, body, removed, defaults } = before;
-        const receipt = [sequence, outcome.offset, acceptedMs] as const;
-        const kept = { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
-        return defaults ? { ...kept, defaults } : kept;
-      });
+      const accepted = decided.flatMap(
+        ({ sequence, outcome, acceptedMs, origin, isOutside }, index) => {
+          const before = stored[index];
+          if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
+            return [];
+          const { room, topic, key, timestampMs, body, removed, defaults } = before;
+          const receipt = [sequence, outcome.offset, acceptedMs] as const;
+          const kept = { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
+          return Object.assign(kept, defaults && { defaults }, isOutside && { isOutside });
+        },
+      );
       const onDone = await this.#kept.add(transaction, accepted);
       let { pending, refused, bytes, cancelled } = head;
       let held = 0;

@@ -5,7 +5,7 @@
 import { messageOf } from '@odradek/client/client-errors';
 import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
-import type { KeptLane } from '../storage/format.ts';
+import { laneKeyOf, type KeptLane } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
@@ -32,6 +32,8 @@ interface Round {
   /** The rooms that have failed since the last pause. */
   readonly resting: Set<string>;
   failures: number;
+  /** Counts the calls of `repeat`. An answer from before one does not verify its room. */
+  repeats: number;
 }
 
 export class Recovery {
@@ -51,10 +53,26 @@ export class Recovery {
   start(): void {
     const { server, outbox } = this.#context;
     if (server.welcome!.verifies !== true) return this.#expire();
-    const due = outbox.unsavedRooms();
-    for (const { room } of outbox.lanes.values()) due.add(room);
-    this.#round = { due, urgent: new Set(), running: new Set(), resting: new Set(), failures: 0 };
-    if (due.size > 0) this.#pacing.set(FIRST_MS, () => this.#pace());
+    this.#round = {
+      due: new Set(),
+      urgent: new Set(),
+      running: new Set(),
+      resting: new Set(),
+      failures: 0,
+      repeats: 0,
+    };
+    this.repeat();
+  }
+
+  /** Verifies all rooms. */
+  repeat(): void {
+    const { outbox } = this.#context;
+    const round = this.#round;
+    if (round === undefined) return;
+    round.repeats++;
+    for (const room of outbox.unsavedRooms()) round.due.add(room);
+    for (const { room } of outbox.lanes.values()) round.due.add(room);
+    if (round.due.size > 0) this.#pacing.set(FIRST_MS, () => this.#pace());
   }
 
   stop(): void {
@@ -109,11 +127,13 @@ export class Recovery {
 
   async #verifyRoom(round: Round, room: string): Promise<void> {
     const { outbox, sender, random, report } = this.#context;
+    const { repeats } = round;
     round.running.add(room);
     try {
       for (const lane of [...outbox.lanes.values()])
         if (lane.room === room) await this.#verifyLane(round, lane);
-      for (const rooms of [round.due, round.urgent]) rooms.delete(room);
+      if (repeats === round.repeats)
+        for (const rooms of [round.due, round.urgent]) rooms.delete(room);
       this.#delays.end(room);
     } catch (error) {
       if (round !== this.#round) return;
@@ -137,10 +157,41 @@ export class Recovery {
   }
 
   async #verifyLane(round: Round, lane: KeptLane): Promise<void> {
-    const { outbox, report } = this.#context;
     const first = await this.#ask(round, lane, [lane.newest]);
+    const { restartedMs = -1, voidUpToMs = -1 } = first;
+    const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
+    const lostCalls = isInDoubt ? await this.#lostCalls(round, lane) : undefined;
+    // What a denied room has lost is only reported.
+    if (voidUpToMs === DENIED_MS && lostCalls?.size)
+      await this.#revise(round, lane, { ...first, isRecreated: true });
+    else if (first.lost > 0 || voidUpToMs >= lane.oldest[2]) await this.#revise(round, lane, first);
+    if (lostCalls) await this.#context.outbox.reviveCalls(laneKeyOf(lane), lostCalls, restartedMs);
+  }
+
+  /** The sequences of the kept calls that their database lacks. */
+  async #lostCalls(round: Round, lane: KeptLane): Promise<Set<number>> {
+    const { outbox, report } = this.#context;
+    const calls = (await outbox.keptIn(lane)).filter((it) => it.isOutside).map((it) => it.receipt);
+    const lost = new Set<number>();
+    for (let from = 0; from < calls.length;) {
+      const { lostCalls = [] } = await this.#ask(
+        round,
+        lane,
+        calls.slice(from, (from += VERIFIED_MAX)),
+        true,
+      );
+      for (const sequence of lostCalls) lost.add(sequence);
+    }
+    if (lane.dropped && lost.size > 0 && lost.has(calls.at(-1)![0])) {
+      const reason = `the database may have lost calls for ${lane.topic} that are not kept here any more`;
+      report({ errorName: 'RecordsLost', reason }, lane.room);
+    }
+    return lost;
+  }
+
+  async #revise(round: Round, lane: KeptLane, first: Verdict): Promise<void> {
+    const { outbox, report } = this.#context;
     const { isRecreated = false, voidUpToMs = -1 } = first;
-    if (first.lost === 0 && voidUpToMs < lane.oldest[2]) return;
     const kept = await outbox.keptIn(lane);
     const receipts = kept.map(({ receipt }) => receipt);
     if (lane.dropped !== undefined) receipts.push(lane.dropped);
@@ -162,15 +213,23 @@ export class Recovery {
   }
 
   /** Never settles if the connection ends meanwhile. */
-  #ask(round: Round, { room, topic }: KeptLane, receipts: readonly Receipt[]): Promise<Verdict> {
+  #ask(
+    round: Round,
+    { room, topic }: KeptLane,
+    receipts: readonly Receipt[],
+    areCalls?: true,
+  ): Promise<Verdict> {
     return new Promise((resolve, reject) => {
       if (round !== this.#round) return;
-      this.#context.server.request({ type: 'verify', room, topic, receipts }, (answer) => {
-        if (answer.type === 'verified') resolve(answer);
-        else if (answer.type !== 'failed') return;
-        else if (answer.errorName === 'UnknownTopic') resolve({ lost: 0 });
-        else reject(new Error(answer.reason));
-      });
+      this.#context.server.request(
+        { type: 'verify', room, topic, receipts, ...(areCalls && { areCalls }) },
+        (answer) => {
+          if (answer.type === 'verified') resolve(answer);
+          else if (answer.type !== 'failed') return;
+          else if (answer.errorName === 'UnknownTopic') resolve({ lost: 0 });
+          else reject(new Error(answer.reason));
+        },
+      );
     });
   }
 }

@@ -231,6 +231,7 @@ export class RoomSession {
 
   #receive(message: FromServer): void {
     if (message.type === 'erased') return this.#broadcast(message);
+    if (message.type === 'restarted') return this.#recovery.repeat();
     if (message.type === 'written' || message.type === 'refused') {
       const room = this.#outbox.pending.get(message.sequence)?.room;
       this.#sender.answered(message);

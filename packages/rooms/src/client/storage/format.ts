@@ -120,6 +120,8 @@ export interface StoredWrite extends NewWrite {
   readonly outcome?: WriteOutcome | undefined;
   /** When the server has accepted it. A pending write that has this was lost by the server, and is sent again. */
   readonly acceptedMs?: number | undefined;
+  /** Set if it is a call that has run in a database. */
+  readonly isOutside?: boolean | undefined;
   /** Set if the write is held, or was until its `Hold` ended. */
   readonly heldIn?: number | undefined;
 }
@@ -145,7 +147,7 @@ export interface Unstored {
 export type WriteName = readonly [writer: string, sequence: number];
 
 /** An accepted write, which is kept in case the server is restored from a backup. */
-export interface KeptWrite extends NewWrite {
+export interface KeptWrite extends NewWrite, Pick<StoredWrite, 'isOutside'> {
   /** Counts the kept writes. */
   readonly place: number;
   readonly receipt: Receipt;
@@ -170,6 +172,8 @@ export interface KeptLane {
   readonly dropped?: Receipt | undefined;
   /** No write has text that a change up to here has taken back. */
   readonly reviewed?: Position | undefined;
+  /** The restart of a database after which the server was last asked about its calls. */
+  readonly restartedMs?: number | undefined;
   readonly keptAtMs: number;
 }
 

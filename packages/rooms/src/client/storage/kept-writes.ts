@@ -140,10 +140,19 @@ export class KeptWrites {
       changes.has(key) ? changes.get(key) : this.lanes.get(key);
     for (const { room, topic, receipt, keptAtMs } of added) {
       const key = laneKeyOf({ room, topic });
-      const { oldest = receipt, dropped, reviewed: last } = laneOf(key) ?? {};
+      const { oldest = receipt, dropped, reviewed: last, restartedMs } = laneOf(key) ?? {};
       // The answer to a write can come after a review has passed its removal.
       const reviewed = last && last.offset < receipt[1] ? last : undefined;
-      changes.set(key, { room, topic, oldest, newest: receipt, dropped, reviewed, keptAtMs });
+      changes.set(key, {
+        room,
+        topic,
+        oldest,
+        newest: receipt,
+        dropped,
+        reviewed,
+        restartedMs,
+        keptAtMs,
+      });
     }
     for (const write of removed) {
       const [key, lane] = [laneKeyOf(write), laneOf(laneKeyOf(write))];

@@ -83,6 +83,8 @@ export interface SourceLog {
   endSilentHold(): Promise<void>;
   /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
   changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
+  /** `incarnation` changes with each restart or restore of the database. After a change, pages ask whether it still has their calls. */
+  noteIncarnation(incarnation: string): Promise<void>;
   /** Whether the log still has a write. It does not wait for a store that is being built. */
   hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */

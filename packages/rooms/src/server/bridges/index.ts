@@ -1,6 +1,8 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export type {
+  AcceptedCall,
+  CallRecords,
   CreatedRows,
   GuardedOutsideCall,
   OrphanCheck,

@@ -16,6 +16,7 @@ import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
 import { searchLog } from './witnesses.ts';
 import { logIdOf } from '../log/log-id.ts';
+import { noteIncarnation } from '../log/lost-calls.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
@@ -210,14 +211,16 @@ async function compare(
 
 /** What a source keeps in the state topic, which each server follows itself. */
 function stateOf(
-  { holds, logs }: Services,
+  { holds, logs, clock }: Services,
   ready: Promise<void>,
   source: string,
-): Pick<SourceLog, 'whileHolding' | 'endSilentHold' | 'changeNote'> {
+): Pick<SourceLog, 'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation'> {
   return {
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
+    noteIncarnation: (incarnation) =>
+      ready.then(() => noteIncarnation(logs, source, incarnation, clock.wallTimeMs())),
     changeNote: (name, next) =>
       ready.then(() => logs.changeState(NOTES, `${source}/${name}`, next)),
   };

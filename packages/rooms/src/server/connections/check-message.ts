@@ -113,6 +113,7 @@ const FIELDS: {
     ...request,
     receipts: (value) =>
       Array.isArray(value) && value.length <= VERIFIED_MAX && value.every(receipt),
+    areCalls: optional(boolean),
   },
   write: {
     acceptedMs: optional(number),

@@ -3,8 +3,10 @@ import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
 import { frameHead } from '../../wire/frames.ts';
 import { DENIED_MS, type FromPage, type FromServer, type MessageOf } from '../../wire/messages.ts';
-import { deletedMs, verify } from '../log/history.ts';
+import { deletedMs, verify, type Claim } from '../log/history.ts';
+import { lostCalls, restartedMs } from '../log/lost-calls.ts';
 import { TakenBack } from '../log/taken-back.ts';
+import type { Writer } from '../log/writes/write.ts';
 import { COSTS } from '../users/accounts.ts';
 import { forgetCalls } from '../users/rule-calls.ts';
 import { RuleLate, whyUnreadable, type RuleCaller } from '../users/rule-evaluator.ts';
@@ -30,11 +32,13 @@ type Review = MessageOf<FromPage, 'review'>;
 export class PageChecks {
   readonly #page: Page;
   readonly #reads: PageReads;
+  readonly #writer: Writer;
   /** One for each open check. Undefined while there is none. */
   #callers: Set<RuleCaller> | undefined;
   #isReviewing = false;
 
-  constructor(page: Page, reads: PageReads) {
+  constructor(page: Page, reads: PageReads, writer: Writer) {
+    this.#writer = writer;
     this.#reads = reads;
     this.#page = page;
   }
@@ -128,6 +132,17 @@ export class PageChecks {
     output.sendFrames(joined([frameHead(answer, body.length), body]));
   }
 
+  async #lostCalls(claim: Claim): Promise<number[]> {
+    const { services } = this.#page;
+    const { room, topic, author, receipts } = claim;
+    const voidUpToMs = (await deletedMs(services.logs, claim, author)) ?? -1;
+    const caller = { room, topic, user: { id: author }, writer: this.#writer.id };
+    const calls = receipts
+      .map(([sequence, , acceptedMs]) => ({ ...caller, sequence, acceptedMs }))
+      .filter(({ acceptedMs }) => acceptedMs > voidUpToMs);
+    return lostCalls(services, topic, calls);
+  }
+
   async #answer(check: Check, mayRead: boolean): Promise<FromServer> {
     const { services, output, account } = this.#page;
     const { id, room, topic } = check;
@@ -142,7 +157,15 @@ export class PageChecks {
         receipts: check.receipts,
         isDenied: !mayRead,
       };
-      return { type: 'verified', id, ...(await verify(services.logs, claim)) };
+      if (check.areCalls)
+        return { type: 'verified', id, lost: 0, lostCalls: await this.#lostCalls(claim) };
+      const verification = await verify(services.logs, claim);
+      return {
+        type: 'verified',
+        id,
+        ...verification,
+        restartedMs: await restartedMs(services, topic),
+      };
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
     const { partition } = services.logs.of(topicIn(topic), room);

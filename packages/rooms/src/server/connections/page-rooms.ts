@@ -106,7 +106,7 @@ export class PageRooms implements MembershipOwner {
       case 'check':
       case 'review':
       case 'verify':
-        return void (this.#checks ??= new PageChecks(this.#page, this.#reads)).serve(
+        return void (this.#checks ??= new PageChecks(this.#page, this.#reads, this.#writer)).serve(
           message,
           membership,
         );

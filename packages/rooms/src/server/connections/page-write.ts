@@ -14,6 +14,7 @@ import { targetIn, type SentWrite, type Target } from '../admission/validate-for
 import type { WritePlan } from '../admission/write-plan.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import { lostCalls } from '../log/lost-calls.ts';
 import { NotOwner } from '../log/not-owner.ts';
 import {
   OverRate,
@@ -37,6 +38,10 @@ const MARK_COST = 10;
 const FIELD_LENGTH_MAX = 200;
 
 export const CANCELLED: Refused = { errorName: 'Cancelled', reason: 'the write was cancelled' };
+const LOST_OUTSIDE: Refused = {
+  errorName: 'Superseded',
+  reason: 'the database has lost this call, as after a restore',
+};
 const RULE_BROKEN: Refused = {
   errorName: 'RuleFailed',
   reason: "a rule of the app keeps failing on this write: the server's log has the cause",
@@ -219,6 +224,15 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   /** The page has missed the first answer, and with it the notice of what was left out. */
   override onFoundInLog(): Promise<void> | undefined {
     return this.leftOut === 'unknown' ? this.#findLeftOut() : undefined;
+  }
+
+  /** It does not run again by itself, because nothing tells whether it would undo a later change in the database. */
+  override async whyLostOutside(loggedMs: number | undefined): Promise<Refused | undefined> {
+    const { services, room, topic, sequence, author, writer } = this;
+    const acceptedMs = this.acceptedMs ?? loggedMs;
+    if (acceptedMs === undefined) return undefined;
+    const call = { room, topic, user: { id: author }, writer: writer.id, sequence, acceptedMs };
+    return (await lostCalls(services, topic, [call])).length > 0 ? LOST_OUTSIDE : undefined;
   }
 
   isUnanswered(writer: string, sequence: number): boolean {

@@ -132,7 +132,8 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       // The last record of a lost call may have the time of a later write.
       const acceptedMs = outcome.acceptedMs && (write.acceptedMs ?? outcome.acceptedMs);
       const hasNotice = write.leftOut !== undefined && this.#tellLeftOut(write, write.leftOut);
-      output.send({ type: 'written', sequence, offset, acceptedMs, value, proof });
+      const isOutside = write.scope === 'outside' || undefined;
+      output.send({ type: 'written', sequence, offset, acceptedMs, value, proof, isOutside });
       if (hasNotice) this.#repeatDelay(room);
     } else {
       counters.countWrite(topic, outcome.errorName);

@@ -148,6 +148,10 @@ export class Pages implements PageList {
     for (const page of pages) page.recheck(selection);
   }
 
+  doubtCalls(): void {
+    for (const page of this.welcomed()) page.output.send({ type: 'restarted' });
+  }
+
   /** The pages connect again, and name their positions. */
   disconnectAll(reason: string): void {
     for (const page of this.#all())

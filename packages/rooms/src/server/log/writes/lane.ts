@@ -297,6 +297,8 @@ export class Lane {
       const examining = write.onFoundInLog?.();
       if (examining !== undefined) await examining;
       const [record] = (await partition.read(room, [earlier.offset])).records;
+      const loss = write.scope === 'outside' && (await write.whyLostOutside?.(record?.acceptedMs));
+      if (loss) return loss;
       return {
         offset: earlier.offset,
         acceptedMs: record?.acceptedMs,

@@ -1,0 +1,109 @@
+/** Tests what pages learn when the database of their mutations has lost calls that the log still has, in virtual time. */
+import type { Mutation, RefusedWrite } from '@odradek/rooms';
+import type { OutsideCall } from '@odradek/rooms/bridges';
+import { expect, it } from 'vitest';
+import { ClientPage } from '../testing/client-page.ts';
+import { add, boardApp, cards, startBoard } from '../testing/test-board.ts';
+
+const ROOM = 'team/1';
+const RECOVERY_MS = 5_000;
+
+async function start() {
+  const database = { calls: new Set<number>(), source: 'db', isDown: false, questions: 0 };
+  let call: OutsideCall<unknown> | undefined;
+  let position = 0;
+  const outside: Mutation = {
+    ...add,
+    runOutside: async (it) => (database.calls.add((call = it).sequence), {}),
+    callRecords: {
+      async findMissing(calls) {
+        if (database.isDown) throw new Error('the database is down');
+        database.questions++;
+        const missing = calls.filter(({ sequence }) => !database.calls.has(sequence));
+        return { source: database.source, missing };
+      },
+    },
+  };
+  const world = await startBoard(boardApp([outside]), { servers: 2 });
+  const log = world.servers[0]!.server!.bridgePort().logOf('db');
+  const restart = async (): Promise<void> => {
+    await world.result(log.noteIncarnation(String(++position)));
+    await world.wait(RECOVERY_MS);
+  };
+  await restart();
+  const page = new ClientPage(world, 'ann');
+  page.server = 1;
+  const front = page.front();
+  const room = front.room(ROOM);
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  await page.lead();
+  return {
+    ...{ world, database, page, front, room, refused, restart },
+    comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
+    /** Resolves with the sequence of the call. */
+    async commit(key: string, beforeRelay?: () => void): Promise<number> {
+      call = undefined;
+      await world.result(room.mutate(add, key));
+      await world.until(() => call !== undefined);
+      const { writer, sequence } = call!;
+      beforeRelay?.();
+      const change = {
+        ...{ position: ++position, transaction: key, key: null, value: null, version: 1 },
+        ...{ author: 'ann', isOfTable: false, hasMore: false },
+        call: { writer, sequence, result: undefined },
+      };
+      await world.result(log.write(ROOM, 'cards', [change]));
+      await world.wait(200);
+      return sequence;
+    },
+  };
+}
+
+it.each(['online', 'offline'])(
+  'a page that is %s reports only its lost calls, once',
+  async (how) => {
+    const { world, database, page, room, refused, restart, commit, comeBack } = await start();
+    await commit('kept');
+    const lost = await commit('lost');
+    const plain = await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
+    await world.result(plain.settled());
+    await commit('later');
+    page.setOffline(how === 'offline');
+    database.calls.delete(lost);
+    await restart();
+    await comeBack();
+    expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'lost' }]);
+    expect(database.calls.has(lost)).toBe(false);
+    const { questions } = database;
+    page.setOffline(true);
+    await comeBack();
+    expect([refused.length, database.questions, page.errors]).toEqual([1, questions, []]);
+  },
+);
+
+it('a lost call is refused if its page has never heard that the log has it', async () => {
+  const { database, page, refused, restart, commit, comeBack } = await start();
+  database.calls.delete(await commit('lost', () => page.setOffline(true)));
+  await restart();
+  await comeBack();
+  expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'lost' }]);
+});
+
+it('a page asks again if the database cannot tell', async () => {
+  const { world, database, refused, restart, commit } = await start();
+  database.calls.delete(await commit('lost'));
+  database.isDown = true;
+  await restart();
+  expect(refused).toEqual([]);
+  database.isDown = false;
+  await world.until(() => refused.length > 0);
+});
+
+it.each(['a restart', 'a new installation'])('no call counts as lost after %s', async (cause) => {
+  const { database, page, refused, restart, commit } = await start();
+  await commit('kept');
+  if (cause !== 'a restart') Object.assign(database, { source: 'new', calls: new Set() });
+  await restart();
+  expect([refused, page.errors, database.questions]).toEqual([[], [], 1]);
+});
