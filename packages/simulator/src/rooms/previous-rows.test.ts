@@ -353,6 +353,75 @@ it('gives the handler the rows of a topic that has gone back behind its progress
   expect(calls.toSorted()).toEqual(['>ann', 'bob>', 'bob>ann']);
 });
 
+describe('a state topic that has gone back alone', () => {
+  it('leaves no entry of a version that compaction has removed', async () => {
+    const { world, assign, listed, calls, deploy, compact } = await start();
+    await assign('moved', 'ann');
+    await listed();
+    const { memory } = world.brokers[0]!.disk;
+    const isRestored = ({ name }: { name: string }): boolean => !name.includes('issues-0/');
+    const files = new Map<string, Uint8Array>();
+    await whileStopped(world, async () => {
+      const volume = memory.mount();
+      for (const { name } of (await volume.list('')).filter(isRestored))
+        files.set(name, (await volume.readSmall(name))!);
+      await volume.close();
+    });
+    await assign('moved', 'bob');
+    expect(await listed()).toBe('bob:moved');
+    await deploy({ name: null });
+    await assign('moved', 'cat');
+    await compact();
+    await deploy({ name: null });
+    calls.length = 0;
+    await whileStopped(world, async () => {
+      const volume = memory.mount();
+      for (const { name } of (await volume.list('')).filter(isRestored)) await volume.remove(name);
+      for (const [name, bytes] of files)
+        if (!name.endsWith('.kafka_cleanshutdown')) await volume.replace(name, bytes);
+      await volume.close();
+    });
+    await deploy({});
+    expect(await listed()).toBe('cat:moved');
+    await assign('moved', 'dan');
+    expect([await listed(), calls]).toEqual(['dan:moved', ['?>cat', 'cat>dan']]);
+  });
+
+  it('is noticed without a store if it was copied into a new topic', async () => {
+    const { world, bus, run, server, assign, listed, deploy, compact } = await start();
+    await assign('moved', 'ann');
+    await listed();
+    const consumer = bus.newConsumer();
+    await run(consumer.assign([{ topic: STATE, partition: 0 }]));
+    consumer.seek({ topic: STATE, partition: 0 }, 0);
+    const [end] = await run(bus.admin.listOffsets(STATE, 'latest'));
+    const records = [...(await run(consumer.poll()))!.records];
+    while (records.at(-1)!.offset + 1 < end!.offset)
+      records.push(...(await run(consumer.poll()))!.records);
+    await run(consumer.close());
+    await assign('moved', 'bob');
+    expect(await listed()).toBe('bob:moved');
+    await deploy({ name: null });
+    await assign('moved', 'cat');
+    await compact();
+    await run(server().close());
+    await run(bus.admin.deleteTopic(STATE));
+    await run(
+      bus.admin.createTopic({
+        name: STATE,
+        partitions: 1,
+        configs: { 'cleanup.policy': 'compact' },
+      }),
+    );
+    for (const { key, value, headers } of records)
+      await run(bus.producer.send(STATE, { key, value, headers }));
+    world.servers[0]!.kill();
+    world.servers[0]!.store.lose();
+    await deploy({}, true);
+    expect(await listed()).toBe('cat:moved');
+  });
+});
+
 describe('an erasure', () => {
   type Started = Awaited<ReturnType<typeof start>>;
   const eraseAnn = ({ server }: Started) =>

@@ -2,6 +2,7 @@
  * Knows which versions of a row a handler may have acted on. A version is stored before the call that brings it, and dropped
  * after a call that has named it as `previous` has returned. So no crash or failure hides one from the handler.
  */
+import { headerText } from '../../records/changes.ts';
 import { requestErasure } from '../erasure/files.ts';
 import { eraseGiven } from '../erasure/given-versions.ts';
 import { inSteps } from '../erasure/steps.ts';
@@ -61,15 +62,18 @@ export class PreviousRows {
     shown: LogRecord,
     call: (previous: Previous) => Promise<Failure | undefined>,
   ): Promise<Failure | undefined> {
+    const isInDoubt = await this.#mayLackVersionBefore(shown);
     const entries = await this.#entriesOf(shown);
     const others = entries.filter((entry) => entry !== undefined && !isCopyOf(entry, shown));
     if (!(await this.#store(shown))) return undefined;
     if (others.length === 0) {
-      const previous = await this.#previousOfOnly(shown, entries.find(Boolean));
+      const previous = isInDoubt
+        ? 'lost'
+        : await this.#previousOfOnly(shown, entries.find(Boolean));
       return (await isWithdrawn(this.#partition, shown)) ? undefined : call(previous);
     }
     for (const entry of others as LogRecord[]) {
-      const previous = await this.#contentOf(entry, shown);
+      const previous = isInDoubt ? 'lost' : await this.#contentOf(entry, shown);
       if (await isWithdrawn(this.#partition, shown)) return undefined;
       const failure = await call(previous);
       if (failure !== undefined) return failure;
@@ -146,6 +150,13 @@ export class PreviousRows {
       decide: (row) =>
         row ? NO_WRITE : { value: null, headers: [textHeader(REPEATED_HEADER, '')] },
     });
+  }
+
+  /** A repeated tombstone stands for one of unknown time. */
+  async #mayLackVersionBefore(shown: LogRecord): Promise<boolean> {
+    const lossMs = await this.#services.logs.stateLosses.lastMsOf(this.#shelf.name);
+    if (lossMs === undefined) return false;
+    return shown.timestampMs <= lossMs || headerText(shown, REPEATED_HEADER) !== undefined;
   }
 
   /** By place. */

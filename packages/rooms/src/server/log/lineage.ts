@@ -56,6 +56,18 @@ export function identityOf(
   };
 }
 
+/** Whether the state topic is a copy, although a topic of the app is not. To be asked before `noteLineage`. */
+export async function isStateReplaced(
+  { partition }: RoomLog,
+  topics: readonly NamedId[],
+): Promise<boolean> {
+  const row = await partition.despiteDamage(() => partition.row(ROOM, KEY));
+  const known = row?.value ? (JSON.parse(utf8Decode(row.value)) as Lineage).topics : [];
+  return known.some(
+    (last) => last.stateId !== partition.topicId && topics.some(({ id }) => id === last.id),
+  );
+}
+
 /** The result has an entry for each of `topics`. */
 export async function noteLineage(
   writer: ServerWriter,

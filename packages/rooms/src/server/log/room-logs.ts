@@ -9,9 +9,10 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { HighTime } from './high-time.ts';
-import { noteLineage, type Lineage } from './lineage.ts';
+import { isStateReplaced, noteLineage, type Lineage } from './lineage.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
+import { StateLosses } from './state-losses.ts';
 import type { Place } from './log-port.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
@@ -52,6 +53,7 @@ interface Topic extends Pick<FollowOptions, 'firstId' | 'checkPartitions'> {
 
 export class RoomLogs {
   readonly highTime: HighTime;
+  readonly stateLosses: StateLosses;
   readonly #options: RoomLogsOptions;
   readonly #topics = new Map<string, Topic>();
   readonly #running = new Map<RoomLog, Promise<void>>();
@@ -68,6 +70,8 @@ export class RoomLogs {
     this.#options = options;
     this.highTime = new HighTime(options.brokers.leaders.cluster.host.clock);
     this.#isWanted = () => !options.isShared;
+    const { serverWriter, logger } = options;
+    this.stateLosses = new StateLosses({ state: () => this.state, serverWriter, logger });
   }
 
   /** The partition of the state topic. */
@@ -99,8 +103,13 @@ export class RoomLogs {
   /** Resolves when all partitions are read to their end, except those that need long for it. */
   async open(state: TopicFacts, topics: readonly TopicFacts[]): Promise<void> {
     this.#stateTopic = state.name;
-    await this.#follow(state, state.id, 1, (id) => Promise.resolve(id));
+    await this.#follow(state, state.id, 1, (id) => {
+      this.stateLosses.add();
+      return Promise.resolve(id);
+    });
     await this.state.partition.whenUpToDate();
+    if (await isStateReplaced(this.state, topics)) this.stateLosses.add();
+    await this.stateLosses.whenNoted();
     this.#lineage = await noteLineage(this.#options.serverWriter, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
     if (!this.#options.isShared) await this.#inTurn(() => this.#removeUnusedStores());
@@ -344,6 +353,7 @@ export class RoomLogs {
         firstId,
         checkPartitions,
         onSized,
+        onLostRecords: name === this.#stateTopic ? () => this.stateLosses.add() : undefined,
       });
       const log = (logs[number] = { partition, appender: new Appender(partition, this.#options) });
       if (this.#isClosed) partition.changes.close();

@@ -8,6 +8,8 @@ import type { PartitionClient } from './partition-client.ts';
 /** A broker that has just started may not know a topic yet. */
 const MISSING_MS_MAX = 60_000;
 
+export const LOST_RECORDS = 'the cluster has lost records';
+
 export interface CheckOptions {
   readonly client: PartitionClient;
   readonly store: PartitionStore;
@@ -59,9 +61,7 @@ export class StoreCheck {
   async whyNotInLog(checkpoint: Checkpoint, topicId: string): Promise<string | undefined> {
     if (checkpoint.nextOffset === 0) return undefined;
     if (checkpoint.topicId !== topicId) return 'the topic was created again';
-    return (await isInLog(this.#options.client, checkpoint))
-      ? undefined
-      : 'the cluster has lost records';
+    return (await isInLog(this.#options.client, checkpoint)) ? undefined : LOST_RECORDS;
   }
 
   noteTopic(): void {

@@ -6,7 +6,7 @@ import type { Remains } from '../../store/partition-store.ts';
 import { NOTHING_READ, type Checkpoint } from './checkpoint.ts';
 import type { FollowParts } from './log-follower.ts';
 import type { RouterOptions } from './record-router.ts';
-import type { CheckOptions } from './store-check.ts';
+import { LOST_RECORDS, type CheckOptions } from './store-check.ts';
 
 /** A server that starts does not wait for a store that takes longer to load, for instance because it is converted. */
 const SHORT_LOAD_MS = 1000;
@@ -24,6 +24,8 @@ export interface KeeperOptions
    * partitions for it.
    */
   readonly checkPartitions: (topicId: string, partitionCount: number) => Promise<string>;
+  /** The log lacks records that the store had read. It is called when the store has forgotten them. */
+  readonly onLostRecords?: (() => void) | undefined;
 }
 
 export class StoreKeeper {
@@ -74,6 +76,7 @@ export class StoreKeeper {
     logger.warn('the store of rooms is built again', { topic, partition, cause });
     this.#parts.life.send({ type: 'store.renewed' });
     this.#forgetPosition();
+    if (cause === LOST_RECORDS) this.#options.onLostRecords?.();
     try {
       await store.clear();
     } catch (error) {
