@@ -1,0 +1,32 @@
+/** Opens the notes of a restarted database and of a state topic that has gone back (restores/make.mjs). */
+import { expect, it } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { fileStorage } from '../../packages/node/src/entries/storage.ts';
+import { open } from '../rooms/devices/stage.ts';
+import { siteOf } from '../rooms/hosting/team-site.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { appOf } from './restores/app.ts';
+import { storedData, unpack, type StoredFiles } from './stored-data.ts';
+
+it('a device reports the lost call of eab12737, and a handler doubts its previous row', async () => {
+  const data = await storedData<Record<'server' | 'device', StoredFiles>>('restores-eab12737');
+  await using server = await temporaryFolder();
+  await using device = await temporaryFolder();
+  await unpack(data.server, server.path);
+  await unpack(data.device, device.path);
+  const handled: unknown[] = [];
+  const app = appOf({ handle: (change) => void handled.push(change) });
+  await using broker = await startBroker({ app, port: 0, dataDir: server.path });
+  await using site = await siteOf(broker);
+  const url = `ws://127.0.0.1:${site.port}/bus`;
+  await using rooms = await open({
+    name: 'tasks',
+    user: 'ann',
+    url,
+    storage: fileStorage(device.path),
+  });
+  const refused: unknown[] = [];
+  rooms.onRefused((write) => refused.push(write));
+  await expect.poll(() => refused).toMatchObject([{ errorName: 'Superseded', value: 'a' }]);
+  await expect.poll(() => handled).toMatchObject([{ value: 'second', isPreviousLost: true }]);
+});

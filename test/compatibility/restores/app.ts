@@ -1,0 +1,26 @@
+/** The app of restores.test.ts. Its mutation runs in a database that has no call when it is asked. */
+import { defineApp, mutation, topic, type App, type Mutation } from '@odradek/rooms';
+import type { OutsideCall } from '@odradek/rooms/bridges';
+
+const tasks = topic('tasks', { keep: 'latest', partitions: 1 });
+export const finish: Mutation = mutation('finish', { topic: tasks, args: 'json', run() {} });
+
+export interface Hooks {
+  onCall?(call: OutsideCall<unknown>): void;
+  /** Without it the app has no handler. */
+  handle?(change: unknown): void;
+}
+
+export function appOf({ onCall, handle }: Hooks): App {
+  const outside: Mutation = {
+    ...finish,
+    runOutside: async (call) => (onCall?.(call), {}),
+    callRecords: { findMissing: async (missing) => ({ source: 'db', missing }) },
+  };
+  return defineApp({
+    topics: [tasks],
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { team: { read: () => true, mutations: [outside] } },
+    handlers: handle ? { lists: { topic: 'tasks', previous: true, handle } } : {},
+  });
+}
