@@ -5,7 +5,7 @@ import type { Clock } from '@odradek/ports';
 import type { RefusalName } from '../wire/messages.ts';
 import type { Filter, Indexes, Queryable, QueryOptions, Table } from '../queries/api.ts';
 import type { RelatedRow, Relations } from '../queries/relations/api.ts';
-import type { CallRecords } from './outside-call.ts';
+import type { CallRecords } from './call-records.ts';
 
 // oxlint-disable-next-line typescript/no-explicit-any -- a list of mutations does not tell their types
 type Unchecked = any;

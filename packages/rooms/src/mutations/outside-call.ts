@@ -33,23 +33,6 @@ export interface OrphanCheck {
   refusalOf(created: CreatedRows): Promise<DraftRefused | undefined>;
 }
 
-/** A call that a page was told has succeeded. */
-export interface AcceptedCall extends Pick<
-  OutsideCall<unknown>,
-  'room' | 'topic' | 'writer' | 'sequence'
-> {
-  readonly user: { readonly id: string };
-  readonly acceptedMs: number;
-}
-
-/** What a database remembers of the calls that it has committed. */
-export interface CallRecords {
-  /** Takes at least one call, all of one user. It leaves out those that are too old to tell. `source` is the database's id. */
-  findMissing(
-    calls: readonly AcceptedCall[],
-  ): Promise<{ readonly source: string; readonly missing: readonly AcceptedCall[] }>;
-}
-
 /** A call of a mutation in a database, as a room server makes it. */
 export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   /**

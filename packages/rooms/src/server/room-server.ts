@@ -19,7 +19,6 @@ import {
   stateTopicOf,
   type TopicFacts,
 } from './log/create-topics.ts';
-import { watchRestarts } from './log/lost-calls.ts';
 import { Readiness } from './operators/readiness.ts';
 import { roomMetrics } from './operators/room-metrics.ts';
 import { answer } from './operators/answers.ts';
@@ -77,7 +76,6 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
   const topicsExist = whenTopicsExist(options, channel.changes, warnings);
   const serving = topicsExist.then(async (topics) => {
     await openParts(options, { services, channel, shares }, handlers, topics);
-    watchRestarts(services, () => pages.doubtCalls());
     desk.isReady = true;
     services.calls?.open();
   });

@@ -51,7 +51,7 @@ export class Recovery {
   }
 
   start(): void {
-    const { server, outbox } = this.#context;
+    const { server } = this.#context;
     if (server.welcome!.verifies !== true) return this.#expire();
     this.#round = {
       due: new Set(),

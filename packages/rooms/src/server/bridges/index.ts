@@ -1,8 +1,7 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
+export type { AcceptedCall, CallRecords } from '../../mutations/call-records.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export type {
-  AcceptedCall,
-  CallRecords,
   CreatedRows,
   GuardedOutsideCall,
   OrphanCheck,

@@ -4,6 +4,7 @@ import type { EndOfTurn, Identify, Origin, SuspendedPage } from './api.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
 import type { Account } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
+import { watchRestarts } from '../log/lost-calls.ts';
 import { Alarms } from './alarms.ts';
 import { PageConnection, welcomeEndOf, type PageList } from './page-connection.ts';
 import { PageRooms } from './page-rooms.ts';
@@ -45,6 +46,8 @@ export class Pages implements PageList {
     const bodyBytes = services.app.limits.recordBytes + BODY_TOLERANCE_BYTES;
     this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX, bodyBytes };
     this.welcomeEnd = welcomeEndOf(services);
+    // The host decides what a failed start means.
+    ready.then(() => watchRestarts(services, () => this.#doubtCalls())).catch(() => {});
   }
 
   /** Whether any page has been welcomed. */
@@ -148,10 +151,6 @@ export class Pages implements PageList {
     for (const page of pages) page.recheck(selection);
   }
 
-  doubtCalls(): void {
-    for (const page of this.welcomed()) page.output.send({ type: 'restarted' });
-  }
-
   /** The pages connect again, and name their positions. */
   disconnectAll(reason: string): void {
     for (const page of this.#all())
@@ -168,6 +167,10 @@ export class Pages implements PageList {
   close(): void {
     this.#isClosed = true;
     this.sendAway(() => true);
+  }
+
+  #doubtCalls(): void {
+    for (const page of this.welcomed()) page.output.send({ type: 'restarted' });
   }
 
   #all(): PageConnection[] {

@@ -6,7 +6,7 @@
  */
 import { utf8Decode } from '@odradek/protocol/utf8';
 import type { App } from '../../app/rules.ts';
-import type { AcceptedCall, CallRecords } from '../../mutations/outside-call.ts';
+import type { AcceptedCall, CallRecords } from '../../mutations/call-records.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { readRows } from './room-rows.ts';
 
