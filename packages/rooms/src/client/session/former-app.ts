@@ -2,6 +2,7 @@
  * The writes that were put aside for a replaced app (own-app.ts) have no lanes, so no review reaches them. This asks the
  * present app whether it has erased their author or deleted their room.
  */
+import { DENIED_MS } from '../../wire/messages.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
 import { FORMER_APP, laneKeyOf, type FormerApp, type KeptWrite } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
@@ -59,7 +60,7 @@ export class FormerAppReview {
       ),
     );
     // Earlier servers give the largest time for a denied room. But an empty app also denies rooms because it has no members.
-    if (voidUpToMs && voidUpToMs < Number.MAX_SAFE_INTEGER)
+    if (voidUpToMs && voidUpToMs < DENIED_MS)
       await this.#storage.transact('relaxed', async (all) => {
         const stored = (await all.get(FORMER_APP, 1)) as KeptWrite[] | undefined;
         const stays = (write: KeptWrite): boolean =>

@@ -1,4 +1,5 @@
 export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
+export type { AcceptedCall, CallRecords } from '../../mutations/call-records.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export type {
   CreatedRows,
