@@ -7,14 +7,9 @@ import { z } from 'zod';
 import type { AnyTopic } from '../../app/rules.ts';
 import { withoutComputedValues } from './computed-values.ts';
 import { filledFields, mayCompute, type Choice } from './filled-fields.ts';
-import {
-  checkLaterRow,
-  choiceOf,
-  hiddenNames,
-  namesComputedField,
-  shownNames,
-} from './hidden-names.ts';
+import { choiceOf, hiddenNames, namesComputedField, shownNames } from './hidden-names.ts';
 import { bytesOf, inputOf, isAllKnown, knownPartOf, knownRowOf, outputOf } from './known-row.ts';
+import { checkLaterRow } from './later-rows.ts';
 import { migratedFor } from './migrated-rows.ts';
 
 const NO_SCHEMA = 'json' as never;
@@ -268,12 +263,12 @@ describe('the names in a view', () => {
     expect(hiddenNames(work, row, ['cost'], ['price'])).toEqual(['price', 'cost']);
   });
 
-  it('are taken to be up to date for a later row if the schema still has the field', () => {
+  it('are checked for old and later rows although the schema still has the field', () => {
     const schema = Order.extend({ cost: z.number().optional() });
     const work = topicOf(schema, ({ price, ...rest }) => ({ ...rest, cost: price }));
     const later = rowOf(work, { id: 1, cost: 2 }, 2);
-    expect(checkLaterRow(work, later, ['id', 'cost'], ['price'])).toBe(true);
     const choice: Choice = { kind: 'except', names: ['price'] };
+    expect(() => checkLaterRow(work, later, ['id', 'cost'], choice)).toThrow('from a hidden field');
     expect(() => migratedFor(work, rowOf(work, { id: 1, price: 2 }), choice)).toThrow(
       'from a hidden field',
     );

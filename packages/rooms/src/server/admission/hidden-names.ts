@@ -1,19 +1,19 @@
 /** Works out which fields of a row a view's `only` or `except` hides. */
 import { isPlainObject } from '@odradek/client/same-value';
-import { changesTo, versionOf } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import { mayCompute, type Choice } from './filled-fields.ts';
 import { inputOf, trySchema, type KnownRow } from './known-row.ts';
-import { WILDCARD } from './made-up-values.ts';
-import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
-import type { Trail } from './migrated-names.ts';
-import { MigrationTrial, without } from './migration-trials.ts';
-import { fieldsFedInLaterRow } from './nearby-trials.ts';
+import { trailOf, type Trail } from './migrated-names.ts';
 import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 
 /** A name in `except` that does not tell which field it means. */
 export class UnknownField extends RangeError {}
 export class MovedField extends RangeError {}
+export class UntestedMigration extends RangeError {
+  constructor({ name }: AnyTopic, version: number) {
+    super(`the migration of ${name} to version ${version} accepts no made-up value`);
+  }
+}
 
 export function choiceOf(verdict: unknown): Choice {
   const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;
@@ -89,75 +89,18 @@ function checkSpelling(
   throw new UnknownField(`${name} is no top-level field of ${topic.name}`);
 }
 
-/** Whether the schema still has a field of `except`. The view is then taken to be up to date where no trial can tell. */
-function isCurrent(
+/** Whether the schema still has a field of `except`. */
+export function isCurrent(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
   name: string,
-  trail: Trail,
 ): boolean {
-  const present = [name, ...trail.successors];
+  const present = [name, ...trailOf(topic, name).successors];
   return (
     present.some((it) => declaresField(topic, it, row.bytes, stored)) ||
     (name in Object(row.output) && !hasField(topic, row.whole, present))
   );
-}
-
-/**
- * For a row that was written after a migration with a function. Throws if the view may be older than that migration, and
- * the function would have computed a shown field from one of the `names` of `except`. Returns false if a function accepts
- * none of the values that are tried.
- */
-export function checkLaterRow(
-  topic: AnyTopic,
-  row: KnownRow,
-  stored: readonly string[],
-  names: readonly string[],
-): boolean {
-  let isTested = true;
-  for (const version of versionsWithFunctions(topic)) {
-    if (version > versionOf(row.record)) break;
-    const hidden = names.flatMap((name) => {
-      const trail = trailOf(topic, name);
-      return isCurrent(topic, row, stored, name, trail) ? [] : namesAt(trail, version);
-    });
-    if (hidden.length === 0) continue;
-    const changes = changesTo(topic, version);
-    const isHidden = (name: string): boolean =>
-      hidden.includes(name) || isAmong(topic, name, names);
-    // The row stands in for one that the migration could get.
-    const fields = Object(inputOf(topic, row.record.value!)) as Record<string, unknown>;
-    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(changes.add ?? {})];
-    const seen = without(fields, absent);
-    let trial = new MigrationTrial(topic, version, seen);
-    let outcome = trial.outcomeWith(hidden);
-    if (outcome === undefined) {
-      // The function may need fields that only earlier rows have.
-      const missing = trial.missingFields().filter((name) => !hidden.includes(name));
-      const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
-      trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
-      outcome = trial.outcomeWith(hidden);
-    }
-    const asked = (): string[] => trial.missingFields().filter((name) => hidden.includes(name));
-    const fed = outcome
-      ? [...outcome.dependent, ...hidden.flatMap((name) => trial.destinationsOf(name))]
-      : fieldsFedInLaterRow(
-          changes,
-          without(fields, Object.keys(fields).filter(isHidden)),
-          asked(),
-        );
-    const gone = fed ? undefined : asked().find((name) => !Object.hasOwn(fields, name));
-    if (gone !== undefined)
-      throw new MovedField(
-        `a migration of ${topic.name} may have moved ${gone}, which this row lacks: if the field is gone, take it out of the view`,
-      );
-    isTested &&= fed !== undefined;
-    const shown = fed?.find((name) => !isHidden(name));
-    if (shown !== undefined)
-      throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
-  }
-  return isTested;
 }
 
 function hasField(topic: AnyTopic, bytes: Uint8Array, names: readonly string[]): boolean {

@@ -138,9 +138,12 @@ function valueFor(name: string, schema: Constraints, variant: Variant, depth = 0
   }
 }
 
+export const sourceOf = ({ value, add = {} }: FieldChanges): string =>
+  [value, ...Object.values(add)].filter((it) => typeof it === 'function').join('\n');
+
 /** The texts and numbers in the source of the functions, which are the values that they most likely react to. */
-function literalsOf({ value, add = {} }: FieldChanges): unknown[] {
-  const source = [value, ...Object.values(add)].filter((it) => typeof it === 'function').join('\n');
+function literalsOf(changes: FieldChanges): unknown[] {
+  const source = sourceOf(changes);
   const literals = Array.from(source.matchAll(LITERAL), ([all, , text]) => text ?? Number(all));
   const usable = literals.filter((it) => typeof it === 'string' || it <= NUMBER_MAX);
   return [...new Set(usable)].slice(0, CHOICES_MAX);

@@ -7,10 +7,11 @@ import { changesTo, withChanges, type FieldChanges } from '@odradek/client/versi
 import type { AnyTopic } from '../../app/rules.ts';
 import { WILDCARD, madeUpFields, wellFormedFields } from './made-up-values.ts';
 
-const FIELDS_TRIED_MAX = 64;
+export const FIELDS_TRIED_MAX = 64;
 
 export interface Outcome {
-  /** What the function makes of the first made-up value that it accepts. */
+  /** The first row with made-up values that the function accepts, and what it makes of that. */
+  readonly input: Fields;
   readonly result: Fields;
   /** The fields that differ from one made-up value to another. */
   readonly dependent: readonly string[];
@@ -42,11 +43,23 @@ export class MigrationTrial {
     const unstable = differences(result, resultOf(this.#changes, row) ?? result);
     const differing = new Set(others.flatMap((other) => differences(result, other.result)));
     const dependent = [...differing].filter((name) => !unstable.includes(name));
-    return { result, dependent, unstable };
+    return { input: row, result, dependent, unstable };
   }
 
   /** The fields that the functions ask for by name, and that the row lacks. */
   missingFields(): string[] {
+    return this.#missingFor(this.#changes);
+  }
+
+  /** The fields of `add` whose functions ask for one of the `hidden` fields, whatever they make of it. */
+  addedFrom(hidden: readonly string[]): string[] {
+    const { add = {} } = this.#changes;
+    return Object.keys(add).filter((name) =>
+      this.#missingFor({ add: { [name]: add[name]! } }).some((it) => hidden.includes(it)),
+    );
+  }
+
+  #missingFor(changes: FieldChanges): string[] {
     const missing = new Set<string>();
     const isMissing = (row: object, name: string | symbol): boolean => {
       if (typeof name !== 'string' || name in row) return false;
@@ -59,7 +72,7 @@ export class MigrationTrial {
         has: (row, name) => !isMissing(row, name) && name in row,
         get: (row, name): unknown => (isMissing(row, name) ? substitute : Reflect.get(row, name)),
       };
-      resultOf(watched(this.#changes, handler), this.#row);
+      resultOf(watched(changes, handler), this.#row);
     }
     return [...missing];
   }

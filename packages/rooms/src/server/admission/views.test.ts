@@ -1,5 +1,5 @@
 import { topic } from '@odradek/client';
-import { withVersion, type Migration } from '@odradek/client/versions';
+import { lifted, withVersion, type Migration } from '@odradek/client/versions';
 import { seededRandom, seeds } from '@odradek/ports/testing';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import { describe, expect, it, vi } from 'vitest';
@@ -585,6 +585,8 @@ describe('an old row whose migration reacts to some hidden values', () => {
   it.each(seeds(30))('looks the same with each of them, with seed %i', (seed) => {
     const random = seededRandom(seed);
     const pick = <T>(items: readonly T[]): T => items[random.uint32() % items.length]!;
+    const raise = (row: Row): Row => ({ ...row, floor: Number(row.floor ?? 0) + 1 });
+    const changes: unknown[] = [];
     const migrationOf = (): Migration => {
       const special = JSON.stringify(pick(GRADES));
       const reacts = pick<(row: Row) => boolean>([
@@ -596,11 +598,12 @@ describe('an old row whose migration reacts to some hidden values', () => {
       ]);
       const change = pick<(row: Row) => Row>([
         (row) => ({ ...row, parking: true }),
-        (row) => ({ ...row, floor: Number(row.floor ?? 0) + 1 }),
+        raise,
         (row) => ({ ...row, floor: undefined }),
         (row) => ({ ...row, grade: undefined }),
         (row) => ({ parking: row.parking, ...row }),
       ]);
+      changes.push(change);
       return (row: Row) => (reacts(row) ? change(row) : row);
     };
     const verdict = pick([{ except: ['grade'] }, { only: ['id', 'floor', 'parking'] }]);
@@ -610,7 +613,11 @@ describe('an old row whose migration reacts to some hidden values', () => {
       const shown = GRADES.map((grade) =>
         show(rowOf(JSON.stringify({ id: 1, grade, floor: 2, parking: false }), version)),
       );
-      const forms = shown.map((it) => it && [utf8Decode(it.value!), it.headers]);
+      // A later row may have the raised number already, and is then hidden.
+      const mayBeRaised = changes.slice(0, version - 1).includes(raise);
+      const forms = shown
+        .filter((it) => it !== undefined || !mayBeRaised)
+        .map((it) => it && [utf8Decode(it.value!), it.headers]);
       expect(forms).toEqual(forms.map(() => forms[0]));
     }
   });
@@ -712,82 +719,31 @@ describe('an old row whose migration checks a hidden value', () => {
     const CODES = ['K1', 'K2'];
     const check: Check = (value) => z.enum(CODES).parse(value);
 
-    it.each(VERDICTS)('is migrated with the real one under %j, with a warning', (verdict) => {
-      const schema = Person.extend({ secret: z.string().optional() });
-      const { texts, warnings } = worldsOf(verdict, schema, converting(check), CODES);
-      expect(texts).toEqual([CONVERTED, CONVERTED]);
-      expect(warnings[0]).toContain('two `examples`');
-    });
-
-    it.each(VERDICTS)('is hidden under %j if the function copies the real one', (verdict) => {
-      const codes = ['code-1', 'code-2'];
-      const copying = leaking((value) => z.enum(codes).parse(value));
-      const schema = Person.extend({ secret: z.string().optional() });
-      const { texts, warnings } = worldsOf(verdict, schema, copying, codes);
-      expect(texts).toEqual([undefined, undefined]);
-      expect(warnings[0]).toContain('may have moved');
-    });
-
-    it.each(VERDICTS)(
-      'is hidden under %j if the function computes from the real one',
-      (verdict) => {
-        const computing = leaking((value) => CODES.indexOf(check(value) as string));
-        const schema = Person.extend({ secret: z.string().optional() });
-        const { texts, warnings } = worldsOf(verdict, schema, computing, CODES);
-        expect(texts).toEqual([undefined, undefined]);
-        expect(warnings[0]).toContain('may have moved');
-      },
-    );
-
     const UNDECLARED = [Person, unlisted(Person), NO_SCHEMA];
 
     it.each<[string, Migration]>([
-      ['keeps', converting(check)],
-      ['drops', ({ secret, ...rest }) => (check(secret), { ...rest, name: 'A' })],
-    ])('is shown if the function %s a field that the schema does not declare', (_, migration) => {
-      for (const schema of UNDECLARED) {
-        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, migration, CODES);
-        expect(texts).toEqual([CONVERTED, CONVERTED]);
-        expect(warnings[0]).toContain('two `examples`');
-      }
+      ['keeps it', converting(check)],
+      ['drops it', ({ secret, ...rest }) => (check(secret), { ...rest, name: 'A' })],
+      ['copies it', leaking(check)],
+      ['computes from it', leaking((value) => CODES.indexOf(check(value) as string))],
+      ['puts it into a class', leaking((value) => CODES.includes(check(value) as string))],
+      ['moves only one', (row) => (check(row.secret) === CODES[0] ? { name: row.secret } : row)],
+    ])('is hidden in each world, with a warning, if the function %s', (_, migration) => {
+      for (const schema of [Person.extend({ secret: z.string().optional() }), ...UNDECLARED])
+        for (const verdict of VERDICTS) {
+          const { texts, warnings } = worldsOf(verdict, schema, migration, CODES);
+          expect(texts).toEqual([undefined, undefined]);
+          expect(warnings[0]).toContain('two `examples`');
+        }
     });
 
-    it.each<[string, unknown, Check, Check]>([
-      [
-        'a number',
-        4200,
-        (it) => Math.abs(Math.sqrt(Number(it)) - 65) < 1,
-        (it) => Number(it) * 100,
-      ],
-      [
-        'an object',
-        { at: 41 },
-        (it) => Math.abs(Object(it).at - 41.5) < 1,
-        (it) => Object(it).at - 1,
-      ],
-      [
-        'the only accepted value',
-        'Q',
-        (it) => String(it).charCodeAt(0) === 81,
-        (it) => String(it).charCodeAt(0),
-      ],
-    ])('is hidden if the function moves %s out of such a field', (_, secret, accepts, convert) => {
-      const moving: Migration = ({ secret: value, ...rest }) => {
-        if (!accepts(value)) throw new RangeError('not accepted');
-        return { ...rest, pay: convert(value) };
-      };
-      const { texts, warnings } = worldsOf(VERDICTS[0]!, NO_SCHEMA, moving, [secret]);
-      expect(texts).toEqual([undefined]);
-      expect(warnings[0]).toContain('may have moved');
-    });
-
-    it('shows a later row, unless the function would have moved the fields into it', () => {
+    it('hides a later row, whether or not the function has moved the fields into it', () => {
       const later = (migration: Migration, row: object): string | undefined => {
         const { text } = start(() => ({ except: ['secret', 'pin'] }), NO_SCHEMA, migration);
         return text(JSON.stringify({ name: 'a', ...row }), 2);
       };
-      expect(later(converting(check), { secret: 'K1' })).toBe('{"name":"a"}');
-      expect(later(converting(check), { note: 'K1' })).toBe('{"name":"a","note":"K1"}');
+      expect(later(converting(check), { secret: 'K1' })).toBeUndefined();
+      expect(later(converting(check), { note: 'K1' })).toBeUndefined();
       const movesOne: Migration = ({ secret, ...rest }) => ({ ...rest, code: check(secret) });
       expect(later(movesOne, { code: 'K1' })).toBeUndefined();
       const convertsOne: Migration = ({ secret, ...rest }) => ({
@@ -802,15 +758,72 @@ describe('an old row whose migration checks a hidden value', () => {
       });
       expect(later(movesTwo, { year: 1990, code: 'K2' })).toBeUndefined();
     });
+  });
+});
 
-    it('is hidden in each world if the function moves a field that the schema does not declare', () => {
-      const moving: Migration = ({ secret, ...rest }) =>
-        check(secret) === CODES[0] ? { ...rest, note: secret } : rest;
-      for (const schema of UNDECLARED) {
-        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, moving, CODES);
-        expect(texts).toEqual([undefined, undefined]);
-        expect(warnings[0]).toContain('may have moved');
-      }
-    });
+describe('a row that was written after a migration', () => {
+  const Staff = z.object({
+    id: z.number(),
+    status: z.string().optional(),
+    floor: z.number().optional(),
+    parking: z.boolean().optional(),
+    grade: z.string().optional(),
+  });
+  const TOP = ['director'];
+  const isTop = (row: { grade?: string }): boolean => TOP.includes({ ...row }.grade!);
+  const hideGrade = () => ({ except: ['grade'] });
+  const statusOf = (old: unknown): string => z.enum(TOP).or(z.literal('old')).parse(old) && 'new';
+
+  it.each<[string, Migration]>([
+    ['compares it with a literal', (row) => ({ ...row, parking: row.grade === 'director' })],
+    ['compares it with a constant', (row) => ({ ...row, parking: row.grade === TOP[0] })],
+    ['asks a helper', (row) => (isTop(row) ? { ...row, parking: true } : row)],
+    ['raises a number', (row) => (isTop(row) ? { ...row, floor: row.floor + 1 } : row)],
+    ['adds a field', { add: { parking: (row) => row.grade === TOP[0] } }],
+    ['drops it', ({ grade, ...rest }) => ({ ...rest, parking: grade === TOP[0] })],
+    [
+      'refuses the later form of another field',
+      (row) => ({
+        ...row,
+        status: row.status === 'old' ? 'new' : statusOf(0),
+        floor: row.grade?.length,
+      }),
+    ],
+  ])('is hidden if the function uses a hidden field and %s', (_, migration) => {
+    const old = '{"id":1,"status":"old","floor":2,"grade":"director"}';
+    for (const schema of [Staff, unlisted(Staff), NO_SCHEMA]) {
+      const work = topic('work', { value: schema, version: 2, migrate: { 2: migration } });
+      const written = utf8Decode(lifted(work, rowOf(old)).value!);
+      const { text, warn } = start(hideGrade, schema, migration);
+      expect(text(written, 2)).toBeUndefined();
+      expect(warn.mock.calls[0]![0]).toContain('may have moved');
+      const listing = start(() => ({ only: ['id'] }), schema, migration);
+      expect(listing.text(written, 2)).toBe('{"id":1}');
+    }
+  });
+
+  it('is hidden if the function has given a name in `only` to a field that is not listed', () => {
+    const swap: Migration = ({ title, secret }) => ({ name: title, title: secret });
+    const later = (...only: string[]) =>
+      start(() => ({ only }), NO_SCHEMA, swap).text('{"name":"a","title":"b"}', 2);
+    expect([later('title'), later('title', 'secret')]).toEqual([undefined, '{"title":"b"}']);
+  });
+
+  it.each<[string, Migration]>([
+    ['passes the hidden field on', (row) => ({ ...row, status: statusOf(row.status) })],
+    ['converts it in its place', (row) => ({ ...row, grade: row.grade.trim(), floor: 0 })],
+    [
+      'names it, and refuses the later form of another field',
+      (row) => ({
+        id: row.id,
+        status: row.status === 'old' ? 'new' : statusOf(0),
+        grade: row.grade,
+      }),
+    ],
+  ])('is shown if the function %s', (_, migration) => {
+    const { text } = start(hideGrade, Staff, migration);
+    expect(text('{"id":1,"status":"new","floor":0,"grade":"director"}', 2)).toBe(
+      '{"id":1,"status":"new","floor":0}',
+    );
   });
 });

@@ -14,16 +14,18 @@ import { textHeader, type LogRecord } from '../log/log-record.ts';
 import type { Services } from '../services.ts';
 import { withoutComputedValues } from './computed-values.ts';
 import { filledFields, type Choice } from './filled-fields.ts';
+import { isNewer } from './gate.ts';
 import {
   MovedField,
   UnknownField,
-  checkLaterRow,
+  UntestedMigration,
   choiceOf,
   hiddenNames,
   namesComputedField,
   shownNames,
 } from './hidden-names.ts';
 import { atOnce, isAllKnown, knownRowOf, outputOf, type KnownRow } from './known-row.ts';
+import { checkLaterRow } from './later-rows.ts';
 import { migratedFor } from './migrated-rows.ts';
 import { parentForRule } from './parent-fields.ts';
 import { parentFinder } from './parent-rows.ts';
@@ -38,9 +40,9 @@ const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is
 const MOVED =
   'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
 const REPLACED =
-  'the function of a migration computes a shown field from a hidden one for some values, and users get the result if the row is written again: hide that field too';
+  'the function of a migration computes a shown field from a hidden one for some values, so the row is hidden once it is written again: hide that field too';
 const UNTESTED =
-  'the function of a migration accepts no made-up value for the hidden fields, so users may get what it computes from the real ones: give these fields two `examples` in the schema, or change them with `convert`';
+  'the function of a migration accepts no made-up value for the hidden fields, so the whole row is hidden: give these fields two `examples` in the schema, or change them with `convert`';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
@@ -57,8 +59,6 @@ export interface Sight {
   readonly hidesRenamed?: boolean;
   /** The shown fields that have other values than the real row, because a migration computes these from hidden ones. */
   readonly replaced?: readonly string[];
-  /** As in `MigratedRow`. */
-  readonly isUntested?: boolean | undefined;
   readonly row: KnownRow;
 }
 
@@ -74,15 +74,19 @@ interface Parsed {
 
 const parsedRows = /*@__PURE__*/ new WeakMap<LogRecord, Parsed>();
 
-/** Undefined if there is no rule, so that all is shown. A table that the app lacks shows nothing. */
+/**
+ * Undefined if there is no rule, so that all is shown. A table that the app lacks shows nothing. `onNewerRow` is called
+ * for a row that is hidden because it or its parent has a later version than the app.
+ */
 export function viewOf(
   services: Viewing,
   user: User,
   room: string,
   topic: string,
   table: string,
+  onNewerRow?: () => void,
 ): View | undefined {
-  const see = sightOf(services, user, room, topic, table);
+  const see = sightOf(services, user, room, topic, table, onNewerRow);
   return see && ((row) => see(row)?.shown);
 }
 
@@ -93,6 +97,7 @@ export function sightOf(
   room: string,
   topic: string,
   table: string,
+  onNewerRow?: () => void,
 ): ((row: LogRecord) => Sight | undefined) | undefined {
   const { app, warnings } = services;
   const name = joinName(topic, table);
@@ -103,7 +108,7 @@ export function sightOf(
   if (rule === undefined) return undefined;
   const { params } = rules;
   const link = parentLinkOf(rule);
-  const parentOf = link && visibleParents(services, user, room, link);
+  const parentOf = link && visibleParents(services, user, room, link, onNewerRow);
   return (row) => {
     if (row.value === null || row.key === null) return undefined;
     const key = keyInTable(row.key);
@@ -131,9 +136,9 @@ export function sightOf(
       if (reused !== undefined) warnings.warn(REUSED, { topic: name, field: reused }, name);
       const field = sight.replaced?.[0];
       if (field !== undefined) warnings.warn(REPLACED, { topic: name, room, key, field }, name);
-      if (sight.isUntested) warnings.warn(UNTESTED, { topic: name, room, key }, name);
       return sight;
     } catch (error) {
+      if (isNewer(described!, row)) onNewerRow?.();
       warnings.warn(warningFor(error) ?? problem, { topic: name, room, key, error }, name);
       return undefined;
     }
@@ -150,14 +155,16 @@ function visibleParents(
   user: User,
   room: string,
   link: ParentLink,
+  onNewerRow: (() => void) | undefined,
 ): (child: LogRecord, value: unknown) => object | undefined {
   const [topic, table] = splitName(link.parent.name);
   const find = parentFinder(services.logs.of(topic, room).partition, room, link);
-  const see = sightOf(services, user, room, topic, table);
+  const see = sightOf(services, user, room, topic, table, onNewerRow);
   const described = topicOrTable(services.app, link.parent.name)!;
   const valueOf = (row: LogRecord): unknown => valueForView(described, row);
   return (child, value) => {
     const parent = find(child, value);
+    if (parent !== undefined && isNewer(described, parent)) onNewerRow?.();
     const isShown = parent !== undefined && (see === undefined || see(parent) !== undefined);
     return isShown ? parentForRule(link, parent, valueOf) : undefined;
   };
@@ -194,11 +201,11 @@ function wholeSight(topic: AnyTopic, record: LogRecord, row: KnownRow): Sight {
 }
 
 function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given: Choice): Sight {
-  const { row, replaced, isUntested } = migratedFor(topic, real, given);
+  const { row, replaced } = migratedFor(topic, real, given);
   const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
   const { kind } = given;
-  const isTested = kind === 'only' || checkLaterRow(topic, row, stored, given.names);
+  checkLaterRow(topic, row, stored, given);
   const names =
     kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
   const hidesRenamed = kind === 'except' && namesComputedField(topic, row, stored, names);
@@ -221,7 +228,6 @@ function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given:
         shown,
         hides,
         hidesRenamed,
-        isUntested: isUntested || !isTested,
         replaced: replaced.filter((it) => !hides(it)),
         row: real,
       };
@@ -259,5 +265,6 @@ function shownAs(
 function warningFor(error: unknown): string | undefined {
   if (error instanceof UnknownField) return UNKNOWN;
   if (error instanceof MovedField) return MOVED;
+  if (error instanceof UntestedMigration) return UNTESTED;
   return error instanceof RequiredField ? REQUIRED : undefined;
 }

@@ -1,0 +1,196 @@
+/**
+ * A write stores the result of a migration as ordinary fields. So a row that was written after a migration is tested, too.
+ * It stands in for one that the migration's function could have got.
+ */
+import { fieldOf, isSameValue, type Fields } from '@odradek/client/same-value';
+import { changesTo, versionOf, type FieldChanges } from '@odradek/client/versions';
+import type { AnyTopic } from '../../app/rules.ts';
+import type { Choice } from './filled-fields.ts';
+import { MovedField, UntestedMigration, isCurrent } from './hidden-names.ts';
+import { inputOf, type KnownRow } from './known-row.ts';
+import { WILDCARD, madeUpFields, sourceOf } from './made-up-values.ts';
+import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
+import { FIELDS_TRIED_MAX, MigrationTrial, differences } from './migration-trials.ts';
+import { resultOf, without, type Outcome } from './migration-trials.ts';
+
+const REMEMBERED_MAX = 256;
+const SAMPLE = '7';
+
+/** By topic, and by a version with its hidden fields. No row has a part in these. */
+const outcomesByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Map<string, Outcome | undefined>>();
+
+/** One migration, and how a view divides a later row for it. */
+interface Case {
+  readonly topic: AnyTopic;
+  readonly version: number;
+  readonly changes: FieldChanges;
+  /** The row as it is stored. */
+  readonly fields: Fields;
+  /** The row without the hidden fields, and without those that the migration adds. */
+  readonly seen: Fields;
+  /** By the names that the function knows. */
+  readonly hidden: readonly string[];
+  /** Whether a field of the result must be independent of the hidden ones. */
+  readonly isGuarded: (name: string) => boolean;
+}
+
+/**
+ * Throws if a migration that the row has passed computes a shown field from a hidden one, or if that cannot be tested.
+ * `stored` has the names of the row's known fields.
+ */
+export function checkLaterRow(
+  topic: AnyTopic,
+  row: KnownRow,
+  stored: readonly string[],
+  { kind, names }: Choice,
+): void {
+  if (names.length === 0) return;
+  for (const version of versionsWithFunctions(topic)) {
+    if (version > versionOf(row.record)) break;
+    const changes = changesTo(topic, version);
+    const fields: Fields = Object(inputOf(topic, row.record.value!));
+    const earlierNames = (name: string): readonly string[] =>
+      namesAt(trailOf(topic, name), version);
+    const named = names.flatMap(earlierNames);
+    const isListed = (name: string): boolean => named.includes(name) || isAmong(topic, name, names);
+    const isHidden = (name: string): boolean => isListed(name) === (kind === 'except');
+    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(changes.add ?? {})];
+    const base = { topic, version, changes, fields, seen: without(fields, absent) };
+    if (kind === 'except') {
+      const retired = names.filter((name) => !isCurrent(topic, row, stored, name));
+      const isGuarded = (name: string): boolean => !isHidden(name);
+      checkExcept({ ...base, hidden: named, isGuarded }, retired.flatMap(earlierNames));
+      continue;
+    }
+    // As for an old row, `only` may list a field that the function brings. One that it asks for is older.
+    const asked = new MigrationTrial(topic, version, {}).missingFields();
+    const isGuarded = (name: string): boolean => isListed(name) && asked.includes(name);
+    const hidden = asked.filter(isHidden);
+    if (hidden.length > 0 && asked.some(isGuarded)) testedOutcome({ ...base, hidden, isGuarded });
+  }
+}
+
+/** `retired` are the hidden fields that the schema no longer has. */
+function checkExcept(it: Case, retired: readonly string[]): void {
+  const { topic, version, changes, seen, hidden, isGuarded } = it;
+  const trial = new MigrationTrial(topic, version, seen);
+  const asked = trial.missingFields().filter((name) => hidden.includes(name));
+  const source = sourceOf(changes);
+  const isNamed = asked.length > 0 || hidden.some((name) => source.includes(name));
+  const sample = Object.fromEntries(hidden.map((name) => [name, SAMPLE]));
+  if (!isNamed && retired.length === 0 && !reactsTo(it, sample)) {
+    // Only the row's own values count here, so that it is not hidden for what other values would do.
+    if (reactsTo(it, realValuesOf(it))) refuse(topic, fieldFromRealValues(it, seen));
+    return;
+  }
+  const outcome = testedOutcome(it);
+  if (outcome === undefined) {
+    if (isNamed) throw new UntestedMigration(topic, version);
+    return;
+  }
+  const fed = [
+    ...trial.addedFrom(hidden),
+    ...retired.flatMap((name) => trial.destinationsOf(name)),
+  ];
+  refuse(topic, fed.find(isGuarded));
+  // The function reads a field, and no made-up value leaves a trace. So it may only compare the real one, and drop it.
+  const gone = asked.find((name) => !changes.remove?.includes(name));
+  if (gone !== undefined && outcome.dependent.length === 0)
+    throw new MovedField(
+      `a migration of ${topic.name} reads ${gone} and does not keep it: drop the field with \`remove\`, or take it out of the view`,
+    );
+}
+
+/** Throws if a guarded field depends on a hidden one. Undefined if the function accepts nothing that is tried. */
+function testedOutcome(it: Case): Outcome | undefined {
+  const { topic, version, seen, hidden, isGuarded } = it;
+  const trial = new MigrationTrial(topic, version, seen);
+  let outcome = trial.outcomeWith(hidden);
+  if (outcome === undefined) {
+    // The function may need fields that only earlier rows have.
+    const missing = trial.missingFields().filter((name) => !hidden.includes(name));
+    const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
+    outcome = new MigrationTrial(topic, version, { ...seen, ...earlier }).outcomeWith(hidden);
+  }
+  outcome ??= outcomeWithoutRow(it);
+  if (outcome === undefined) return undefined;
+  refuse(topic, outcome.dependent.find(isGuarded) ?? fieldFromRealValues(it, outcome.input));
+  return outcome;
+}
+
+/** For a function that refuses the shown fields in their later form. They get made-up values, too. */
+function outcomeWithoutRow({ topic, version, changes, hidden }: Case): Outcome | undefined {
+  const outcomes = outcomesByTopic.get(topic) ?? new Map<string, Outcome | undefined>();
+  outcomesByTopic.set(topic, outcomes);
+  const id = JSON.stringify([version, hidden]);
+  if (outcomes.has(id)) return outcomes.get(id);
+  const asked = new MigrationTrial(topic, version, {}).missingFields();
+  const shown = asked.filter((name) => !hidden.includes(name));
+  let outcome: Outcome | undefined;
+  for (const row of madeUpFields(topic, changes, shown))
+    outcome ??= new MigrationTrial(topic, version, row).outcomeWith(hidden);
+  if (outcomes.size >= REMEMBERED_MAX) outcomes.clear();
+  outcomes.set(id, outcome);
+  return outcome;
+}
+
+function realValuesOf({ topic, fields, hidden }: Case): Fields {
+  const entries = hidden.flatMap((name) => {
+    const stored = [name, ...trailOf(topic, name).successors].find((it) =>
+      Object.hasOwn(fields, it),
+    );
+    return stored === undefined ? [] : [[name, fields[stored]] as const];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** A few runs, which spare the full test where a function only passes the hidden fields on. */
+function reactsTo(it: Case, values: Fields): boolean {
+  return [it.seen, {}].some((row) => {
+    const result = resultOf(it.changes, { ...row, ...values });
+    return differences(result ?? {}, resultOf(it.changes, row) ?? {}).some(it.isGuarded);
+  });
+}
+
+/**
+ * Finds a guarded field that the function sets for the row's own hidden values, although no made-up one has that effect. The
+ * row may have the result already, so each field is also left out in turn. `input` is a row that the function accepts.
+ */
+function fieldFromRealValues(it: Case, input: Fields): string | undefined {
+  const real = realValuesOf(it);
+  if (Object.keys(real).length === 0) return undefined;
+  const shown = without(input, it.hidden);
+  const madeUp = without(input, Object.keys(shown));
+  const names = Object.keys(shown).slice(0, FIELDS_TRIED_MAX);
+  const runs = [shown, ...names.map((name) => without(shown, [name]))].flatMap((row) => {
+    const result = resultOf(it.changes, { ...row, ...madeUp, ...real });
+    const other = result && resultOf(it.changes, { ...row, ...madeUp });
+    return other ? [{ row, result: result!, changed: differences(result!, other) }] : [];
+  });
+  // If the function always gives one value, and the row has another, the row tells nothing of the hidden fields.
+  const isOverwritten = (name: string): boolean => {
+    const values = runs.map(({ result }) => fieldOf(result, name));
+    const isConstant = values.every((value) => isSameValue(value, values[0]));
+    const hasIt = [name, ...trailOf(it.topic, name).successors].some((stored) =>
+      isSameValue(fieldOf(it.fields, stored), values[0]),
+    );
+    return isConstant && !hasIt;
+  };
+  // A clock may have moved between two runs.
+  const changesAgain = (row: Fields, name: string): boolean => {
+    const [before, result, after] = [{}, real, {}].map((values) =>
+      fieldOf(resultOf(it.changes, { ...row, ...madeUp, ...values }) ?? {}, name),
+    );
+    return isSameValue(before, after) && !isSameValue(before, result);
+  };
+  return runs
+    .flatMap(({ row, changed }) =>
+      changed.filter((name) => it.isGuarded(name) && changesAgain(row, name)),
+    )
+    .find((name) => !isOverwritten(name));
+}
+
+function refuse(topic: AnyTopic, field: string | undefined): void {
+  if (field !== undefined)
+    throw new MovedField(`a migration of ${topic.name} computes ${field} from a hidden field`);
+}
