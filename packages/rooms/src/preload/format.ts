@@ -13,6 +13,8 @@ export interface Preloaded {
   readonly topic: string;
   readonly last: number;
   readonly hasOlder: boolean;
+  /** Set if rows may be missing, because they have a later version than the server's app. */
+  readonly hasGaps?: boolean;
   /** When they were read, by the server's clock. */
   readonly atMs?: number;
   /** Their high time (client/undone.ts). */

@@ -1,6 +1,6 @@
 import { serdes } from '@odradek/client/serdes';
 import type { Room } from '../client/api.ts';
-import type { AnyTopic } from '../client/front/messages.ts';
+import { isNewer, type AnyTopic } from '../client/front/messages.ts';
 import type { Query, QuerySnapshot } from '../client/front/queries/api.ts';
 import { checkedQueryOf, queryWith } from '../client/front/queries/query.ts';
 import type { Indexes, Queryable, QueryOptions } from '../queries/api.ts';
@@ -93,6 +93,9 @@ function firstAnswer<V>(
   const rows = beginning.records.filter(({ key }) => key).map((row) => [row.key!, row] as const);
   const records = selectedOf(table, selection, rows).map(([, row]) => row as PreloadedRecord);
   const first = firstRows<V>(table, { ...beginning, records });
-  const isComplete = records.length === rows.length;
+  const isComplete =
+    !preloaded.hasGaps &&
+    records.length === rows.length &&
+    !records.some((it) => isNewer(table, it));
   return first && { ...first, rows: [...first.rows.values()], hasMore, isComplete };
 }

@@ -330,8 +330,8 @@ export type FromServer =
    * `last` records, and tells whether there are more. Rows: `digest` is that of all rows (`toggleRow`). If the page's
    * differs, it follows again: with `differs` and its partial records if the server `compares`, and otherwise without its
    * copy. With `isCompared`, records in front of its position count, too, and the last record is its new position.
-   * `deletedAt` is the offset of the room's last deletion, if there was one. With `hasGaps`, rows may be missing, and `behind`
-   * follows. With `isUnchecked`, the server does not know exactly which rows the page has, so `digest` does not count.
+   * `deletedAt` is the offset of the room's last deletion, if there was one. With `hasGaps`, rows may be missing. Either
+   * `behind` follows, or they have a later version than the server, and `live` then ends each moment. With `isUnchecked`, the server does not know exactly which rows the page has, so `digest` does not count.
    */
   | {
       type: 'live';

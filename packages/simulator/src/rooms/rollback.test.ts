@@ -1,11 +1,20 @@
-/** Tests what a page of a newer version gets from a server that was rolled back. */
+/** Tests what pages get from a server that was rolled back. */
 import { Producer, readTopic } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
-import { count, query, topic } from '@odradek/rooms/strict';
-import { expect, it } from 'vitest';
+import {
+  childOf,
+  count,
+  mutation,
+  preloadedQuery,
+  query,
+  table,
+  topic,
+  totals,
+} from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
 import { ROOM, UNUSED_MS, startAttachments } from '../testing/attachment-world.ts';
-import { ClientPage } from '../testing/client-page.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
 import { startClient } from '../workload/client-host.ts';
 
 function releaseOf(options: object) {
@@ -46,6 +55,132 @@ it('tells a newer page that its answers may lack rows, until its version is back
   await restart(app);
   expect(await shown()).toEqual([1, true, true]);
   expect(page.errors.map(({ errorName }) => errorName)).toEqual(['ServerOutdated']);
+});
+
+describe('an answer that lacks the rows of a newer version', () => {
+  type Task = { n: number; of?: string };
+
+  function tasksOf(version: number, hasView: boolean) {
+    const versions = version > 1 && { version, migrate: { 2: {} } };
+    const options = { keep: 'latest', partitions: 1, ...versions } as const;
+    const tasks = topic<Task>('tasks', { ...options, indexes: { byN: ['n'] } });
+    const notes = table<Task>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+    const view = hasView ? { tasks: () => true, notes: childOf(tasks, 'of') } : {};
+    const app = defineApp({
+      topics: { tasks, notes },
+      authenticate: (_, { token }) => ({ id: token! }),
+      rooms: {
+        'team/:id': { read: () => true, view: view as never, write: { tasks: () => true } },
+      },
+    });
+    return { tasks, notes, app };
+  }
+
+  type Release = ReturnType<typeof tasksOf>;
+  type Store = Parameters<typeof watched<{ readonly isComplete: boolean }>>[0];
+  type Ask = (room: Parameters<typeof query>[0], release: Release) => Store;
+  const ASKED: [string, boolean, Ask][] = [
+    ['a list under a view', true, (room, { tasks }) => query(room, tasks, { limit: 9 })],
+    ['a count under a view', true, (room, { tasks }) => count(room, tasks)],
+    ['a list of children', true, (room, { notes }) => query(room, notes, { limit: 9 })],
+    ['a list by an index', false, (room, { tasks }) => query(room, tasks, { index: 'byN' })],
+    ['a count by an index', false, (room, { tasks }) => count(room, tasks, { index: 'byN' })],
+    ['a filter', false, (room, { tasks }) => query(room, tasks, { filter: { n: { gt: 0 } } })],
+    ['a sum', false, (room, { tasks }) => totals(room, tasks, { sum: ['n'] })],
+  ];
+
+  async function start(hasView: boolean, ask: Ask, version: number) {
+    const [old, newer] = [tasksOf(1, hasView), tasksOf(2, hasView)];
+    const board = await startAttachments(old.app);
+    const { world, run, server } = board;
+    // Unlike `publish`, a mutation writes in the version of the topic that it names.
+    const put = (to: Release['tasks'], key: string, value: Task) =>
+      run(
+        server()
+          .room(ROOM)
+          .mutate(mutation('put', { topic: to, run: (tx) => tx.set(key, value) }), undefined),
+      );
+    await put(old.tasks, 'a', { n: 1 });
+    await run(
+      server()
+        .room(ROOM)
+        .publish(old.notes, { key: 'note', value: { n: 1, of: 'b' } }),
+    );
+    const page = new ClientPage(world, 'bob');
+    async function load(): Promise<() => Promise<boolean>> {
+      if (page.session) page.crash();
+      const snapshot = watched(ask(page.front().room(ROOM), version > 1 ? newer : old));
+      await page.lead();
+      return () => world.wait(30_000).then(() => snapshot().isComplete);
+    }
+    return { ...board, old, newer, page, put, load };
+  }
+
+  it.each(ASKED)('is not complete in an old page: %s', async (_, hasView, ask) => {
+    const { old, newer, put, load, page } = await start(hasView, ask, 1);
+    const isComplete = await load();
+    expect(await isComplete()).toBe(true);
+    await put(newer.tasks, 'b', { n: 2 });
+    expect(await isComplete()).toBe(false);
+    await put(old.tasks, 'c', { n: 3 });
+    expect(await isComplete()).toBe(false);
+    expect(await (await load())()).toBe(false);
+    expect(page.errors).toEqual([]);
+  });
+
+  it.each(ASKED)('is not complete after a reload offline: %s', async (_, hasView, ask) => {
+    const { newer, put, load, page, restart } = await start(hasView, ask, 2);
+    await put(newer.tasks, 'b', { n: 2 });
+    await (
+      await load()
+    )();
+    page.setOffline(true);
+    const isComplete = await load();
+    expect(await isComplete()).toBe(false);
+    await restart(newer.app);
+    page.setOffline(false);
+    expect(await isComplete()).toBe(true);
+  });
+
+  it('is not complete if the page has got a row that it cannot read', async () => {
+    const { newer, put, load } = await start(false, ASKED[0]![2], 1);
+    await put(newer.tasks, 'b', { n: 2 });
+    expect(await (await load())()).toBe(false);
+  });
+
+  it('still shows the other rows and the writes of the page, also offline', async () => {
+    const { world, run, old, newer, put, page } = await start(true, ASKED[0]![2], 1);
+    await put(newer.tasks, 'b', { n: 2 });
+    const open = async () => {
+      const room = page.front().room(ROOM);
+      const list = watched(query(room, old.tasks, { index: 'byN' }));
+      await page.lead();
+      return { room, list, keys: () => list().rows.map((it) => [it.key, it.isPending]) };
+    };
+    const { room, keys } = await open();
+    await run(room.publish(old.tasks, { key: 'c', value: { n: 3 } }));
+    await world.wait(30_000);
+    const expected = ['a', 'c'].map((key) => [key, false]);
+    expect(keys()).toEqual(expected);
+    page.crash();
+    page.setOffline(true);
+    const offline = await open();
+    await world.wait(30_000);
+    expect([offline.keys(), offline.list().isReady]).toEqual([expected, true]);
+  });
+
+  it.each([true, false])('is not complete if it is preloaded, with a view: %s', async (hasView) => {
+    const { run, server, old, newer, put } = await start(hasView, ASKED[0]![2], 1);
+    const options = { index: 'byN' } as const;
+    async function isComplete(): Promise<boolean> {
+      const asked = { user: { id: 'bob' }, query: options };
+      const preloaded = await run(server().room(ROOM).preload(old.tasks, asked));
+      return preloadedQuery(undefined, old.tasks, preloaded, options).getSnapshot().isComplete;
+    }
+    expect(await isComplete()).toBe(true);
+    await put(newer.tasks, 'b', { n: 2 });
+    expect(await isComplete()).toBe(false);
+  });
 });
 
 it('serves the files of visible newer records, and keeps and awaits those of hidden ones', async () => {

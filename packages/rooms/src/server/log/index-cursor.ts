@@ -2,6 +2,7 @@
  * The one way in which a server reads an index: in bounded steps, each of which has a price in rows. The caller decides
  * when the next step may run, and what to do about rows that change between two steps.
  */
+import { versionOf } from '@odradek/client/versions';
 import { lacksField, partsOf } from '../../queries/index-key.ts';
 import {
   hiddenPlacesOf,
@@ -11,11 +12,12 @@ import {
   type RowsDescription,
 } from '../../queries/row-keys.ts';
 import { wordsTestIn } from '../../queries/search/words.ts';
-import { isWithin, type IndexRange } from '../../queries/selection.ts';
+import { isWithin, type IndexRange, type Selection } from '../../queries/selection.ts';
 import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
 import { PrefixMerge } from '../../store/state/prefix-merge.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import type { StoredRow } from '../../store/state/row-format.ts';
 import { FilterCost } from './filter-cost.ts';
 import { LogRecord } from './log-record.ts';
 import { ParsedRow } from './parsed-row.ts';
@@ -62,8 +64,10 @@ export class IndexCursor {
   ranges: readonly IndexRange[] = [];
   /** Gets each row that the filter refuses during a step. */
   onRefused: ((row: LogRecord) => void) | undefined;
+  readonly #onNewerRow: (() => void) | undefined;
   readonly #room: string;
   readonly #selection: Scanned;
+  readonly #needsValues: boolean;
   /** Without the filter. */
   readonly #order: Scanned;
   readonly #table: RowsDescription | undefined;
@@ -73,8 +77,18 @@ export class IndexCursor {
   #refused = 0;
   #passed = 0;
 
-  /** A selection with a filter or with prefixes needs `table`. */
-  constructor(room: string, selection: Scanned, table?: RowsDescription) {
+  /**
+   * A selection with a filter or with prefixes needs `table`. `onNewerRow` is called if the index lacks rows of a later
+   * version, and with `table` also if it reads one to filter or to group it.
+   */
+  constructor(
+    room: string,
+    selection: Scanned & Pick<Selection, 'grouping'>,
+    table?: RowsDescription,
+    onNewerRow?: () => void,
+  ) {
+    this.#onNewerRow = onNewerRow;
+    this.#needsValues = (selection.filter ?? selection.grouping) !== undefined;
     this.#room = room;
     this.#selection = selection;
     this.#order = selection.filter ? { ...selection, filter: undefined } : selection;
@@ -107,6 +121,7 @@ export class IndexCursor {
     const bytes = this.#filterCost?.stepBytes;
     const options = { after: this.edge, count, bytes, hasHiddenPlaces: viewer !== undefined };
     const step = indexes.scan(room, this.#selection, { ...options, merge: this.#keptMerge() });
+    this.#noteNewerRows(indexes, step.rows);
     const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
       this.#placed(whole, ownKey, viewer);
     const passes = (placed: PlacedRow): boolean => {
@@ -138,6 +153,7 @@ export class IndexCursor {
     }
     const options = { after: this.edge, count: costMax * KEYS_PER_ROW, merge: this.#keptMerge() };
     const step = store.indexes.count(this.#room, this.#selection, options);
+    this.#noteNewerRows(store.indexes, []);
     return { ...this.#pass(step, 0), count: step.count };
   }
 
@@ -189,6 +205,21 @@ export class IndexCursor {
     const cut = ([from, to]: IndexRange): IndexRange =>
       isDescending ? [edge > from ? edge : from, to] : [from, edge < to ? `${edge}\u0000` : to];
     this.ranges = ranges.map(cut).filter(([from, to]) => from < to);
+  }
+
+  #noteNewerRows(
+    indexes: RoomStore['indexes'],
+    rows: readonly { readonly row: StoredRow }[],
+  ): void {
+    if (this.#onNewerRow === undefined) return;
+    const selection = this.#selection;
+    const isNewer = ({ record }: StoredRow): boolean =>
+      versionOf(record) > (this.#table?.version ?? 1);
+    if (
+      (indexes.mayLackNewerRows(selection) && indexes.lacksNewerRows(this.#room, selection)) ||
+      (this.#needsValues && rows.some(({ row }) => isNewer(row)))
+    )
+      this.#onNewerRow();
   }
 
   /** Without `ownKey`, a row that is shown whole has no place. */

@@ -28,6 +28,8 @@ export interface ReadRequest {
   readonly view: RowView | undefined;
   /** For a view that depends on more than the row. By default the read hears of the store's changes as they come. */
   readonly changes?: ChangeSource | undefined;
+  /** As in `IndexCursor`. */
+  readonly onNewerRow?: (() => void) | undefined;
 }
 
 export interface Selected {
@@ -140,8 +142,8 @@ export class SelectionRead {
   }
 
   #newCursor(): IndexCursor {
-    const { room, selection, table } = this.#request;
-    return new IndexCursor(room, selection, table);
+    const { room, selection, table, onNewerRow } = this.#request;
+    return new IndexCursor(room, selection, table, onNewerRow);
   }
 
   get #isDone(): boolean {

@@ -47,7 +47,7 @@ export interface PreloadRequest {
 
 type Content = Pick<
   Preloaded,
-  'kind' | 'topic' | 'hasOlder' | 'hasChanges' | 'changedAt' | 'records' | 'related'
+  'kind' | 'topic' | 'hasOlder' | 'hasGaps' | 'hasChanges' | 'changedAt' | 'records' | 'related'
 >;
 
 export async function preload(services: Services, request: PreloadRequest): Promise<Preloaded> {
@@ -98,7 +98,17 @@ async function packSelection(
   const name = nameOf(topic, selection.sieve ? selectionOfChain([selection]) : selection);
   const query = name === topic ? queryIn(services, { room, topic }) : undefined;
   const isPlain = query !== undefined && 'isPlain' in query && query.isPlain;
-  const request = { room, table, selection, user, rowsMax: ROWS_MAX, bytesMax: BYTES_MAX };
+  let hasGaps = false;
+  const onNewerRow = (): void => void (hasGaps = true);
+  const request = {
+    room,
+    table,
+    selection,
+    user,
+    rowsMax: ROWS_MAX,
+    bytesMax: BYTES_MAX,
+    onNewerRow,
+  };
   const {
     rows: records,
     last,
@@ -124,6 +134,7 @@ async function packSelection(
     // The name has the values of the query, which can come from a visitor.
     topic: escaped(name),
     hasOlder: false,
+    ...(hasGaps ? { hasGaps } : {}),
     records: records.map((record) => packed(record, originOf(record, user))),
     ...(related && { related }),
   };

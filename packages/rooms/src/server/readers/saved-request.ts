@@ -42,6 +42,8 @@ export interface SavedAnswer {
   readonly stamp?: number;
   /** As in `Outlet`. */
   readonly shift?: number | undefined;
+  /** As in `QuerySender`. */
+  readonly lacksNewerRows?: true | undefined;
   readonly edge?: string | undefined;
 }
 

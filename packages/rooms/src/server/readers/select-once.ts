@@ -30,6 +30,8 @@ export interface SelectRequest {
   /** More of either are 'TooLarge'. */
   readonly rowsMax: number;
   readonly bytesMax: number;
+  /** Is called if the answer may lack rows because they have a later version than the app. */
+  readonly onNewerRow?: (() => void) | undefined;
 }
 
 type Answer = Selected & { readonly position: Position };
@@ -65,7 +67,7 @@ async function readInSteps(
   partition: FollowedPartition,
   request: SelectRequest,
 ): Promise<Answer> {
-  const { room, table, user, rowsMax, bytesMax } = request;
+  const { room, table, user, rowsMax, bytesMax, onNewerRow } = request;
   const selection = { ...request.selection, limit: Math.min(request.selection.limit, rowsMax) };
   await whenIndexed(partition, room, selection);
   const store = await partition.ask((it) => it);
@@ -73,7 +75,7 @@ async function readInSteps(
   const ancestry = user && ancestryOf(services.app, services.app.rulesOf(room)?.view, table.name);
   const changes =
     ancestry && childChanges({ services, partition, store, room }, ancestry, selection, user);
-  const read = new SelectionRead(store, { room, table, selection, view, changes });
+  const read = new SelectionRead(store, { room, table, selection, view, changes, onNewerRow });
   const account = user && services.accounts.enter(user.id);
   const isWhole = (): boolean => !partition.router.rounds.isOpen(room);
   const step = (): (Answer & { readonly isWhole: boolean }) | undefined => {
@@ -118,12 +120,14 @@ export async function waitForRound(
 /** Undefined if the user gets all records as they are. */
 export function viewFor(
   services: Services,
-  { room, table, user }: Pick<SelectRequest, 'room' | 'table' | 'user'>,
+  { room, table, user, onNewerRow }: Pick<SelectRequest, 'room' | 'table' | 'user' | 'onNewerRow'>,
 ): View | undefined {
   if (user === undefined) return undefined;
   const [topic, name] = splitName(table.name);
   const kind = kindOfTopic(services.app, topic);
-  return kind ? shownTo(services, kind, topic, user) : viewOf(services, user, room, topic, name);
+  return kind
+    ? shownTo(services, kind, topic, user)
+    : viewOf(services, user, room, topic, name, onNewerRow);
 }
 
 const tooLarge = ({ room, table }: SelectRequest, most: string): RoomError =>

@@ -33,6 +33,8 @@ export interface RelatedRequest {
   readonly branches: readonly Branch[];
   readonly user: User | undefined;
   readonly bytesMax: number;
+  /** As in `SelectRequest`. */
+  readonly onNewerRow?: (() => void) | undefined;
 }
 
 export interface Group<Row = LogRecord> {
@@ -153,7 +155,7 @@ class RelatedRead {
   }
 
   #hasRow({ table, view }: Source, selection: Selection): boolean {
-    const cursor = new IndexCursor(this.#request.room, selection, table);
+    const cursor = new IndexCursor(this.#request.room, selection, table, this.#request.onNewerRow);
     for (const start = this.cost; !cursor.isAll; this.#checkLimits()) {
       const wanted = Math.min(ROWS_PER_STEP, 1 + this.cost - start);
       const { rows, cost } = cursor.read(this.#store, wanted, view && { table, view });
@@ -172,7 +174,7 @@ class RelatedRead {
     passes?: (row: LogRecord) => boolean,
   ): Group {
     const { limit } = selection;
-    const cursor = new IndexCursor(this.#request.room, selection, table);
+    const cursor = new IndexCursor(this.#request.room, selection, table, this.#request.onNewerRow);
     const viewer = view && { table, view };
     const found: PlacedRow[] = [];
     let count = 0;

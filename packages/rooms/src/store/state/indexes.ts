@@ -147,6 +147,11 @@ export class Indexes {
     );
   }
 
+  /** False without a look at the entries, if no room has had such a row. */
+  mayLackNewerRows(selection: Scanned): boolean {
+    return selection.fields.length > 0 && this.#entries.find(selection)?.newerFrom !== undefined;
+  }
+
   /** The next rows. It may leave out those that lack a word of the filter, and checks no more of it. */
   scan(
     room: string,

@@ -1,6 +1,7 @@
 import { QUERY_ROWS_MAX, isWithin, type Selection } from '../../../queries/selection.ts';
 import { chainIn } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
+import { isNewer } from '../messages.ts';
 import type { Query, QuerySnapshot } from './api.ts';
 import { covers, rangesUpTo, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
@@ -74,7 +75,10 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
           (!own.hasLater || this.isSearched) &&
           covers([{ ...own, hasLater: false }], selection, reached)
         : this.isCovered(since, reached);
-    return rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete };
+    const lacksNewer = found.some(([, row]) => isNewer(this.table, row));
+    return (
+      rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete: isComplete && !lacksNewer }
+    );
   }
 
   /** Online the server is about to fill the window, and a row from behind a gap would only flash up. Those that are shown stay until then. */

@@ -53,6 +53,8 @@ export interface Outlet {
   readonly shownKeys?: ShownKeys | undefined;
   /** Only a whole table under a view has it, for a page that does not know views (shifted-times.ts). */
   readonly timeShift?: TimeShift | undefined;
+  /** To be called if the answer may lack rows because they have a later version than the app. */
+  readonly onNewerRow?: (() => void) | undefined;
   /** As partial records, unless no rows of the topic belong together. `mayBeReplaced` is for a snapshot of a window. */
   send(records: readonly LogRecord[], mayBeReplaced?: boolean): void;
   /** Takes the versions that the page has of a window, by key. Undefined if no other answer may refer to them. */
@@ -149,11 +151,16 @@ export interface Answer {
 
 export const SHOW_ALL: View = (row) => (row.value === null ? undefined : row);
 
-export const cursorOf = ({ partition, room }: Outlet, selection: Selection): IndexCursor =>
+export const cursorOf = (
+  { partition, room, onNewerRow }: Outlet,
+  selection: Selection,
+): IndexCursor =>
   new IndexCursor(
     room,
     selection,
-    (selection.filter ?? selection.prefixes) && partition.tableOf(selection.table),
+    (selection.filter ?? selection.prefixes ?? selection.grouping) &&
+      partition.tableOf(selection.table),
+    onNewerRow,
   );
 
 /** Undefined without a view. */

@@ -60,9 +60,10 @@ export function viewFor(
   outlet: Outlet,
   selection: Selection,
 ): View {
-  const { partition, room, wishes } = outlet;
+  const { partition, room, wishes, onNewerRow } = outlet;
   const { topic } = partition.client;
-  const viewIn = (table: string): View => viewOf(services, user, room, topic, table) ?? SHOW_ALL;
+  const viewIn = (table: string): View =>
+    viewOf(services, user, room, topic, table, onNewerRow) ?? SHOW_ALL;
   const chain = chainIn(selection);
   if (chain) {
     const views = new Map(readBy(chain).map(({ table }) => [table, viewIn(table)]));

@@ -3,6 +3,7 @@
  * The view comes from query-viewer.ts, and the turns in the store from answer-tools.ts.
  */
 import type { JoinedRoom } from '../../../operator/user-report.ts';
+import type { Selection } from '../../../queries/selection.ts';
 import { joinName } from '../../../queries/tables.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -153,9 +154,14 @@ export class LiveQuery
 
   override save(): SavedRequest | undefined {
     if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
-    const { told, wishes, stamp, timeShift } = this.#sender;
+    const { told, wishes, stamp, timeShift, lacksNewerRows } = this.#sender;
     const shift = timeShift?.stamp;
-    const answer = { ...this.#answer.save(), told, ...(this.#query.isViewed && { stamp, shift }) };
+    const answer = {
+      ...this.#answer.save(),
+      told,
+      ...(lacksNewerRows && { lacksNewerRows }),
+      ...(this.#query.isViewed && { stamp, shift }),
+    };
     return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
   }
 
@@ -242,6 +248,17 @@ export class LiveQuery
   /** The mark names an author and keys, so it is not sent. But `check` accepts only a position behind it. */
   onErasure(mark: LogRecord): void {
     this.#answer.pastRows?.onErasure(mark);
+    this.move();
+  }
+
+  onNewerRow(table: string): void {
+    const { selection, isViewed } = this.#query;
+    if (selection === undefined || this.#sender.lacksNewerRows) return;
+    const needsValues = (it: Selection): boolean =>
+      isViewed || it.fields.length > 0 || (it.filter ?? it.grouping) !== undefined;
+    const isRead = indexesOf(selection).some((it) => it.table === table && needsValues(it));
+    if (!isRead && !this.#holdings.hearsOfParents) return;
+    this.#sender.onNewerRow();
     this.move();
   }
 

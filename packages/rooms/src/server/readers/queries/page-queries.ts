@@ -41,6 +41,8 @@ export interface Member {
   /** The page is about to show a later state of another answer than it has of this one. */
   onOvertaken(): void;
   onErasure(mark: LogRecord): void;
+  /** A row of this table has been written in a later version than the app's. */
+  onNewerRow(table: string): void;
   onDeleted(): void;
   giveUp(error: unknown): void;
 }
@@ -116,6 +118,10 @@ export class PageQueries {
 
   onErasure(mark: LogRecord): void {
     for (const member of this.#all()) member.onErasure(mark);
+  }
+
+  onNewerRow(table: string): void {
+    for (const member of this.#all()) member.onNewerRow(table);
   }
 
   onDeleted(): void {

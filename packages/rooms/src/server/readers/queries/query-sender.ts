@@ -73,6 +73,11 @@ export class QuerySender implements Outlet {
   rowsSent = 0;
   /** Whether its rows have parents. */
   hasParents = false;
+  /** Whether rows of a later version of the app may be missing. It stays set until the page asks again. */
+  lacksNewerRows: true | undefined;
+  readonly onNewerRow = (): void => {
+    this.lacksNewerRows = true;
+  };
   /** Of the user whose view is applied. */
   stamp: number;
   #toldStamp: number;
@@ -115,6 +120,7 @@ export class QuerySender implements Outlet {
     else if (isViewed && !wishes.views && selection!.limit === Infinity)
       this.timeShift = new TimeShift(saved?.shift ?? (after && stampIn(after)));
     this.told = saved?.told;
+    this.lacksNewerRows = saved?.lacksNewerRows;
     this.stamp = this.#toldStamp = saved?.stamp ?? NO_STAMP;
     if (saved) this.#reached = partition.nextOffset - 1;
     this.#parts = parts;
@@ -289,7 +295,7 @@ export class QuerySender implements Outlet {
     // Only the digest tells whether a resumed copy has rows that were deleted meanwhile. A page that differs asks for a repair.
     const isUnchecked = !isExact && this.#phase !== 'resuming';
     const doubts = {
-      ...((past.hasGaps || !isExact) && { hasGaps: true }),
+      ...((past.hasGaps || !isExact || this.#hasGaps) && { hasGaps: true }),
       ...(isUnchecked && { isUnchecked }),
     };
     const { output } = this.#membership.page;
@@ -323,13 +329,22 @@ export class QuerySender implements Outlet {
         : plain;
     const hasNews = this.news !== 'none' || phase !== 'live' || this.stamp !== this.#toldStamp;
     const { output } = this.#membership.page;
-    if (phase !== 'live') {
-      // A page whose copy differs cancels at `live`, and so does not get the new stamp.
-      const isUnproven = this.isSuspect && phase === 'resuming';
-      if (last) output.sendRecord(this.#id, isUnproven ? plain! : last, true);
-      this.#tellLive(digestOfAnswer(answer), ownSequence, deletedAt);
-      if (isUnproven) output.complete(this.#id, last, ownSequence);
-    } else if (hasNews) output.complete(this.#id, last, ownSequence);
+    const end = (blank: LogRecord | undefined): void => {
+      if (blank) output.sendRecord(this.#id, blank, true);
+      const doubts = this.#hasGaps ? { hasGaps: true } : undefined;
+      this.#tellLive(digestOfAnswer(answer), ownSequence, deletedAt, doubts);
+    };
+    const isUnproven = this.isSuspect && phase === 'resuming';
+    // A page whose copy differs cancels at `live`, and so does not get the new stamp.
+    if (phase !== 'live') end(isUnproven ? last && plain : last);
+    if (phase === 'live' ? hasNews : isUnproven) {
+      // Only `live` can tell of gaps, and any other end of a moment closes them.
+      if (this.#hasGaps) end(last);
+      else output.complete(this.#id, last, ownSequence);
+    }
+    // A page of an earlier release knows no gaps, but does not take a late answer for complete.
+    if (hasNews && this.#hasGaps && this.wishes.views && !this.wishes.lists)
+      this.#tell({ type: 'behind', id: this.#id });
     if (hasNews && last) this.#reached = last.offset;
     this.#workingSinceMs = undefined;
     [this.isSuspect, this.#toldStamp] = [false, this.stamp];
@@ -369,6 +384,11 @@ export class QuerySender implements Outlet {
       ...(this.#wasCompared && { isCompared: true }),
       ...(deletedAt >= 0 && { deletedAt }),
     });
+  }
+
+  /** A loop has no answer that could be complete. */
+  get #hasGaps(): boolean {
+    return this.lacksNewerRows === true && this.wishes.changes !== false;
   }
 
   /** In a plain copy, only the prediction of a mutation needs it to end. */

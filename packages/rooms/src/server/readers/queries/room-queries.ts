@@ -1,4 +1,5 @@
 /** All live queries of one topic in one room. A change reaches only those whose ranges it touches. */
+import { versionOf } from '@odradek/client/versions';
 import type { Ancestry } from '../../../app/ancestry.ts';
 import type { AnyTopic } from '../../../app/rules.ts';
 import { eachKeyIn, jsonOf } from '../../../queries/index-key.ts';
@@ -8,6 +9,7 @@ import { wordsTestIn } from '../../../queries/search/words.ts';
 import type { Selection } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import { hasAnyItem } from '../../../store/state/index-entries.ts';
+import type { IndexedTable } from '../../../store/state/index-versions.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { StoredRow } from '../../../store/state/row-format.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
@@ -162,11 +164,22 @@ export class RoomQueries implements RoomListener {
   }
 
   #onChange(...rows: [before: StoredRow | undefined, after: StoredRow | undefined]): void {
+    if (rows[1] !== undefined) this.#noteIfNewer(rows[1]);
     if (this.#children?.note(...rows)) return;
     const key = (rows[0] ?? rows[1])!.record.key!;
     if (!this.#tables.has(tableOfKey(key))) return;
     const [before, after] = rows.map((row) => row && new LogRecord({ room: this.#room, row }));
     this.#deliver({ key, before, after }, undefined);
+  }
+
+  /** Such a row has no place in an index, so it touches no range. */
+  #noteIfNewer({ record }: StoredRow): void {
+    const version = versionOf(record);
+    if (version === 1 || record.value === null) return;
+    const table = tableOfKey(record.key);
+    const described = this.#partition.tableOf(table) as IndexedTable | undefined;
+    if (version > (described?.version ?? 1))
+      for (const page of this.#pages.values()) page.onNewerRow(table);
   }
 
   /** With `affected`, only a parent has changed, and only these queries hear of it. */
