@@ -431,3 +431,37 @@ describe('a stream', () => {
     expect(await post(20)).toBe('ok');
   });
 });
+
+describe('a schema that renames more fields than the server tries', () => {
+  const Item = z.object({ a: z.number() }).transform(({ a }) => ({ b: a }));
+  const Named = z.object({ b: z.number() }).transform(({ b }) => ({ c: b }));
+  const unlisted = (schema: z.ZodType): z.ZodType =>
+    ({ '~standard': { ...schema['~standard'], jsonSchema: undefined } }) as never;
+  const itemsUpTo = (count: number): object =>
+    Object.fromEntries(Array.from({ length: count }, (_, at) => [at, { a: 1 }]));
+  const schema = z.object({ items: z.record(z.string(), Item), last: z.object({ it: Named }) });
+
+  it.each([schema, unlisted(schema)])(
+    'stores no unknown field of a renamed name',
+    async (value) => {
+      const { bridge, stored } = await start(value);
+      const known = { items: itemsUpTo(300), last: { it: { b: 1 } } };
+      const text = JSON.stringify({ ...known, last: { it: { b: 1, a: 'secret' } } });
+      expect(await bridge('events', text)).toBe('ok');
+      expect(JSON.parse(await stored('events'))).toEqual(known);
+    },
+  );
+
+  it('refuses a value in which it cannot try them all', async () => {
+    const names = Array.from({ length: 1200 }, (_, at) => at.toString(36));
+    const validate = (it: Record<string, unknown>) => {
+      const values = names.map((name) => it[name]);
+      return values.every((one) => one === 1)
+        ? { value: { values } }
+        : { issues: [{ message: '' }] };
+    };
+    const { room, run } = await start({ '~standard': { version: 1, validate } } as never);
+    const value = Object.fromEntries([...names, 'secret'].map((name) => [name, 1]));
+    expect(await run(room.publish('events', { value }))).toBe('SchemaMismatch');
+  });
+});

@@ -3,6 +3,7 @@
  * A mistake would lose data here, so a field goes only if readers also get the same without it.
  */
 import { isSameValue } from '@odradek/client/same-value';
+import type { AnyTopic } from '../../app/rules.ts';
 import {
   PROBE,
   fieldOf,
@@ -13,8 +14,11 @@ import {
   type Path,
   type Suspects,
 } from './hidden-fields.ts';
+import { declaresPath } from './schema-fields.ts';
 
 const PROBES_MAX = 256;
+/** As many as a view spends on a stored row. */
+const FURTHER_PROBES_MAX = 2048;
 const SHAPES_MAX = 256;
 const SHAPE_LENGTH_MAX = 8192;
 
@@ -48,30 +52,24 @@ export interface Search {
   /** The fields that may be unknown. */
   readonly paths: Iterable<Path>;
   readonly probesMax: number;
-  /** Tries all fields of one name and depth together. That is faster, but misses a name that is unknown only in places. */
-  readonly isByName?: boolean;
 }
 
 /** For a write. What the stored row already has is left alone. */
-export async function withoutUnknownFields(topic: object, suspects: Suspects): Promise<Dropped> {
+export async function withoutUnknownFields(topic: AnyTopic, suspects: Suspects): Promise<Dropped> {
   const { written, seen, convert } = suspects;
   const record = suspects.whole();
   const paths = [...missing(written, seen, suspects.stored(), [])];
-  const run = async (isByName: boolean): Promise<Dropped> => {
-    const search = dropUnknownFields(topic, {
-      record,
-      seen,
-      paths,
-      probesMax: PROBES_MAX,
-      isByName,
-    });
+  const run = async (tried: readonly Path[], probesMax: number): Promise<Dropped> => {
+    const search = dropUnknownFields(topic, { record, seen, paths: tried, probesMax });
     let step = search.next();
     while (!step.done) step = search.next(await convert(step.value));
     return step.value;
   };
-  const exact = await run(false);
-  if (exact.isComplete) return exact;
-  return { value: (await run(true)).value ?? exact.value, isComplete: false };
+  const first = await run(paths, PROBES_MAX);
+  if (first.isComplete) return first;
+  const undeclared = paths.filter((path) => !declaresPath(topic, path));
+  const { value = first.value, isComplete } = await run(undeclared, FURTHER_PROBES_MAX);
+  return { value, isComplete };
 }
 
 export function* dropUnknownFields(topic: object, search: Search): Trials<Dropped> {
@@ -106,7 +104,7 @@ export function* dropUnknownFields(topic: object, search: Search): Trials<Droppe
     } else if (fields.length > 1) {
       yield* drop(fields.slice(0, fields.length >> 1));
       yield* drop(fields.slice(fields.length >> 1));
-    } else if (!search.isByName && fields[0]!.shape.length <= SHAPE_LENGTH_MAX) {
+    } else if (fields[0]!.shape.length <= SHAPE_LENGTH_MAX) {
       const { shape, name } = fields[0]!;
       if (renamed.size >= SHAPES_MAX) renamed.clear();
       renamed.set(shape, (renamed.get(shape) ?? new Set<string>()).add(name));
@@ -119,9 +117,7 @@ export function* dropUnknownFields(topic: object, search: Search): Trials<Droppe
     if (typeof path.at(-1) === 'string') (byDepth[path.length] ??= []).push(path);
   for (const paths of Object.values(byDepth))
     yield* drop(
-      search.isByName
-        ? joinedByName(fieldsAt(paths, record, seen))
-        : fieldsAt(paths, record, seen).filter(({ shape, name }) => !renamed.get(shape)?.has(name)),
+      fieldsAt(paths, record, seen).filter(({ shape, name }) => !renamed.get(shape)?.has(name)),
     );
   return { value: hasDropped ? record : undefined, isComplete: probes <= probesMax };
 }
@@ -133,15 +129,6 @@ export function agrees(value: unknown, seen: unknown, again: unknown): boolean {
   return names.every((name) =>
     agrees(fieldOf(value, name), fieldOf(seen, name), fieldOf(again, name)),
   );
-}
-
-function joinedByName(fields: readonly Field[]): Field[] {
-  const byName = new Map<string, Container[]>();
-  for (const { name, parents } of fields) {
-    if (!byName.has(name)) byName.set(name, []);
-    for (const parent of parents) byName.get(name)!.push(parent);
-  }
-  return Array.from(byName, ([name, parents]) => ({ shape: '', name, parents }));
 }
 
 function fieldsAt(paths: readonly Path[], record: unknown, seen: unknown): Field[] {

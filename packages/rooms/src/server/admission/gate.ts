@@ -69,6 +69,8 @@ export interface Validated {
   readonly content: Valued;
   /** The schema's output, for the rule. */
   readonly seen: unknown;
+  /** Its input, if that is at hand. */
+  readonly sent?: unknown;
 }
 
 /** Each step calls the next, at once if it has all that it needs. */
@@ -285,17 +287,19 @@ function dropUnknown(it: Validation): Verdict {
 }
 
 const unlessTooLarge = (
-  { policy, origin, write, row, seen }: Validation,
-  content: Valued,
-): Verdict => whyTooLarge(policy, origin.services.app, write, content, row) ?? { content, seen };
+  { policy, origin, write, row, seen, sent }: Validation,
+  content: Valued | Refused,
+): Verdict =>
+  'reason' in content
+    ? content
+    : (whyTooLarge(policy, origin.services.app, write, content, row) ?? { content, seen, sent });
 
-async function withoutUnknown(it: Validation, written: unknown): Promise<Valued> {
+async function withoutUnknown(it: Validation, written: unknown): Promise<Valued | Refused> {
   const { origin, write, topic, content } = it;
   const dropped = await withoutUnknownFields(topic, suspectsIn(it, written));
   if (!dropped.isComplete)
-    origin.services.warnings.warn(
-      'a schema renames too many fields to find all unknown ones: use a strict schema',
-      { topic: topic.name },
+    return mismatch(
+      `the schema of ${topic.name} renames too many fields to find unknown ones: use a schema with Standard JSON Schema, or write a smaller value`,
     );
   if (dropped.value === undefined) return content;
   origin.onDropped?.(written, dropped.value);
