@@ -432,6 +432,44 @@ describe('a stream', () => {
   });
 });
 
+describe('a schema that converts its own output again', () => {
+  const euros = z.number().transform((cents) => cents / 100);
+  const Priced = z.object({
+    price: euros,
+    text: z.string(),
+    list: z.array(z.object({ fee: euros })),
+  });
+  const STORED = { price: 1200, text: 'a', list: [{ fee: 100 }, { fee: 200 }] };
+  const REFUSED = 'SchemaMismatch';
+
+  it.each<[string, object, string]>([
+    ['a value as it was read', { price: 12 }, REFUSED],
+    ['moved items as they were read', { list: [{ fee: 300 }, { fee: 1 }] }, REFUSED],
+    ['the stored input', { text: 'b' }, 'ok'],
+    ['other input', { price: 1300, list: [{ fee: 200 }] }, 'ok'],
+  ])('decides about %s', async (_, fields, expected) => {
+    const { room, run, send, stored, lastEvent } = await start(Priced);
+    const value = { ...STORED, ...fields };
+    const reset = () => run(room.publish('rows', { key: 'k', value: STORED }));
+    await run(room.publish('events', { value: STORED }));
+    expect(await run(room.edit('events', await lastEvent(), value))).toBe(expected);
+    await reset();
+    expect(await run(room.publish('rows', { key: 'k', value }))).toBe(expected);
+    await reset();
+    expect(await send('rows', JSON.stringify(value))).toBe(expected);
+    expect(JSON.parse(await stored('rows'))).toEqual(expected === 'ok' ? value : STORED);
+  });
+
+  it('takes a field that an update names for input, but not the parts of a list', async () => {
+    const { room, run, send, stored } = await start(Priced);
+    await run(room.publish('rows', { key: 'k', value: STORED }));
+    expect(await run(room.update('rows', 'k', { list: [{ fee: 1 }] }))).toBe(REFUSED);
+    expect(await send('rows', '{"list":[{"fee":1}]}', { removed: [] })).toBe(REFUSED);
+    expect(await send('rows', '{"price":12}', { removed: [] })).toBe('ok');
+    expect(JSON.parse(await stored('rows'))).toEqual({ ...STORED, price: 12 });
+  });
+});
+
 describe('a schema that renames more fields than the server tries', () => {
   const Item = z.object({ a: z.number() }).transform(({ a }) => ({ b: a }));
   const Named = z.object({ b: z.number() }).transform(({ b }) => ({ c: b }));

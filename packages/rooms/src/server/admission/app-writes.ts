@@ -9,11 +9,17 @@ import { decodeRecords } from '../../wire/records.ts';
 import { NO_HEADERS, type LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
+import { convertedIn, whyConvertedTwice } from './converted-twice.ts';
 import { warnOfDroppedField } from './dropped-fields-warning.ts';
 import { ParsedJson, withNumbersOf } from './exact-numbers.ts';
-import { validate, type Candidate, type Validated } from './gate.ts';
+import { tableOfWrite, validate, type Candidate, type Validated } from './gate.ts';
 import { isJson, refused } from './validate-form.ts';
 import { WRITERS } from './writers.ts';
+
+export interface Admitted extends Accepted {
+  /** Set if the schema converts a part of the value, so that it must be compared with what it replaces (converted-twice.ts). */
+  readonly isConverted?: true;
+}
 
 export const valueIn = (given: unknown): unknown =>
   given instanceof ParsedJson ? given.value : given;
@@ -33,7 +39,7 @@ export function admitMessage(
   room: string,
   key: string | null,
   { value: given, headers: named }: Pick<OutgoingMessage<string, unknown>, 'value' | 'headers'>,
-): MaybePromise<Accepted> {
+): MaybePromise<Admitted> {
   const record = toRecord(topic, { key, value: valueIn(given), headers: named }, true);
   return whenKnown(record, ({ value = null, headers = NO_HEADERS }) => {
     const validated = validateEncoded(services, {
@@ -44,8 +50,10 @@ export function admitMessage(
       headers,
     });
     return whenKnown(validated, (verdict) => {
-      if ('content' in verdict) warnOfDroppedField(services, topic, valueIn(given), verdict);
-      return acceptedIn(verdict);
+      if ('reason' in verdict) return acceptedIn(verdict);
+      warnOfDroppedField(services, topic, valueIn(given), verdict);
+      const isConverted = convertedIn(services, topic, verdict).length > 0;
+      return isConverted ? { ...acceptedIn(verdict), isConverted } : acceptedIn(verdict);
     });
   });
 }
@@ -101,7 +109,11 @@ export async function admitUpdate(
   row: LogRecord | undefined,
 ): Promise<Accepted | Refused> {
   const verdict = await validate(WRITERS.app, { services }, update, row);
-  if ('content' in verdict) return verdict.content;
+  if ('content' in verdict) {
+    const table = tableOfWrite(services.app, update);
+    const converted = convertedIn(services, table, verdict, true);
+    return (await whyConvertedTwice(services, table, converted, row)) ?? verdict.content;
+  }
   return verdict.errorName === 'InvalidRecord'
     ? refused('SchemaMismatch', verdict.reason)
     : verdict;

@@ -11,6 +11,7 @@ import type { Services } from '../services.ts';
 import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluator.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { whyNoParent } from './authorize-child.ts';
+import { convertedIn, whyConvertedTwice } from './converted-twice.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
 import { addedReferences } from './files/added-references.ts';
 import { authorizeFiles } from './files/authorize-files.ts';
@@ -165,7 +166,7 @@ async function withoutDefaults(
       ? validateUnderView(sender, topic, write, sight)
       : validateWellFormed(WRITERS.user, sender, topic, write, row),
   );
-  return 'reason' in verdict ? verdict : withValue(it, verdict);
+  return 'reason' in verdict ? verdict : withValue(it, verdict, sight);
 }
 
 function withValue(it: Authorization, validated: Validated | Refused, sight?: Sight): Verdict {
@@ -175,6 +176,16 @@ function withValue(it: Authorization, validated: Validated | Refused, sight?: Si
       : validated;
   it.content = validated.content;
   it.seen = validated.seen;
+  // Under a view only the shown row counts, so that a refusal tells nothing of the rest.
+  const replaced = sight?.shown ?? it.row ?? it.write.editedEvent;
+  if (replaced === undefined) return withContent(it, undefined);
+  const { services } = it.sender;
+  const converted = convertedIn(services, it.topic, validated, it.write.removed !== undefined);
+  return andThen(whyConvertedTwice(services, it.topic, converted, replaced), it, withContent);
+}
+
+function withContent(it: Authorization, refusal: Refused | undefined): Verdict {
+  if (refusal !== undefined) return refusal;
   const { sender, topic, row } = it;
   if (row === undefined && topic.problemOfRow === undefined)
     return andThen(sender.user(), it, withUser);

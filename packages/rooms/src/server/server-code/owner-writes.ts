@@ -1,9 +1,11 @@
 /** The part of a write of the app's server code that needs the room's partition. Each is submitted synchronously. */
-import type { User } from '../../app/rules.ts';
+import type { AnyTopic, User } from '../../app/rules.ts';
+import { tableOfRecord } from '../../app/tables.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Call as MutationCall } from '../../mutations/call.ts';
 import { splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
-import { admitUpdate } from '../admission/app-writes.ts';
+import { admitUpdate, type Admitted } from '../admission/app-writes.ts';
+import { whyPublishedTwice } from '../admission/converted-twice.ts';
 import { eventKeysOf } from '../admission/event-keys.ts';
 import { FOLLOWS_TABLE } from '../log/followed-rows.ts';
 import type { Candidate } from '../admission/gate.ts';
@@ -22,7 +24,7 @@ import type { Services } from '../services.ts';
 const NOBODY = { id: '' };
 
 type Change =
-  | { readonly type: 'record' | 'event of table'; readonly content: Accepted }
+  | { readonly type: 'record' | 'event of table'; readonly content: Admitted }
   | { readonly type: 'mark'; readonly content: Accepted; readonly eventOffset: number }
   | { readonly type: 'update'; readonly update: Candidate }
   | {
@@ -92,6 +94,18 @@ function decisionOfParent(place: Place, key: string, content: Accepted): Decisio
   };
 }
 
+const unlessConvertedTwice = (
+  services: Services,
+  table: AnyTopic,
+  content: Accepted,
+  decision: Decision,
+): Decision => ({
+  ...decision,
+  needsPrevious: true,
+  decide: async (row, own) =>
+    (await whyPublishedTwice(services, table, content, row)) ?? decision.decide(row, own),
+});
+
 function unlessFollowed({ followedRows }: Services, topic: string, decision: Decision): Decision {
   if (!followedRows.mayExist) return decision;
   return {
@@ -114,7 +128,12 @@ export function decisionOf(
         ? decisionOfParent({ services, room, topic }, rowKey!, change.content)
         : undefined;
       const decision = ofParent ?? { needsPrevious: false, decide: () => change.content };
-      return partition.hasRows ? unlessFollowed(services, topic, decision) : decision;
+      if (!partition.hasRows) return decision;
+      const table = change.content.isConverted && tableOfRecord(services.app, topic, rowKey);
+      const checked = table
+        ? unlessConvertedTwice(services, table, change.content, decision)
+        : decision;
+      return unlessFollowed(services, topic, checked);
     }
     case 'update':
       return unlessFollowed(services, topic, {

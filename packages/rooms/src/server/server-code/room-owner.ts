@@ -1,7 +1,10 @@
 /** What a `ServerRoom` asks of the server that has its room. Values are encoded and decoded by the caller. */
+import { RoomError } from '../../client/errors.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
+import type { Admitted } from '../admission/app-writes.ts';
+import { whyPublishedTwice } from '../admission/converted-twice.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
@@ -47,7 +50,7 @@ export interface RoomOwner {
   readonly preload: Call<InTopic & Omit<PreloadRequest, 'from'>, Preloaded>;
   /** What edits or removes the event. Undefined if the room does not have it. */
   readonly markFor: Call<
-    NamedEvent & { readonly content: Accepted },
+    NamedEvent & { readonly content: Admitted },
     { readonly content: Accepted; readonly eventOffset: number } | undefined
   >;
   readonly erase: Call<NamedEvent, Erased>;
@@ -98,6 +101,10 @@ export function roomOwner(
     markFor: atRoom(services, 'mark', async (request) => {
       const { partition } = logOf(request);
       const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
+      const refusal =
+        request.content.isConverted &&
+        (await whyPublishedTwice(services, ownTopic(app, request), request.content, event));
+      if (refusal) throw new RoomError(refusal, request.room);
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     async erase(request) {
