@@ -44,8 +44,12 @@ export async function misjudged(site: Site, machineOfOther: string): Promise<str
         );
     };
     for (const room of PROBED) {
-      const { rows, completeAtMs } = front.room(room).rows(tasks).getSnapshot();
-      check('a page', room, completeAtMs === undefined ? undefined : [...rows.values()]);
+      const { rows, completeAtMs, isReady } = front.room(room).rows(tasks).getSnapshot();
+      // After a rollback the view leaves out the newer rows, so the table is not complete.
+      const mayLackRows = isOther && node.app.topics.get('tasks')!.version === undefined;
+      const isLoaded = isReady && front.room(room).getSnapshot().state === 'joined';
+      const isAnswered = completeAtMs !== undefined || (mayLackRows && isLoaded);
+      check('a page', room, isAnswered ? [...rows.values()] : undefined);
       front.room(room).leave();
       const asked = node.server!.room(room).query('tasks', { user: { id: user } });
       check('a call', room, (await world.result(asked.catch(unlessDenied))) as Rows);
