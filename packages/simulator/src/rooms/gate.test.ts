@@ -431,3 +431,75 @@ describe('a stream', () => {
     expect(await post(20)).toBe('ok');
   });
 });
+
+describe('a schema that converts its own output again', () => {
+  const euros = z.number().transform((cents) => cents / 100);
+  const Priced = z.object({
+    price: euros,
+    text: z.string(),
+    list: z.array(z.object({ fee: euros })),
+  });
+  const STORED = { price: 1200, text: 'a', list: [{ fee: 100 }, { fee: 200 }] };
+  const REFUSED = 'SchemaMismatch';
+
+  it.each<[string, object, string]>([
+    ['a value as it was read', { price: 12 }, REFUSED],
+    ['moved items as they were read', { list: [{ fee: 300 }, { fee: 1 }] }, REFUSED],
+    ['the stored input', { text: 'b' }, 'ok'],
+    ['other input', { price: 1300, list: [{ fee: 200 }] }, 'ok'],
+  ])('decides about %s', async (_, fields, expected) => {
+    const { room, run, send, stored, lastEvent } = await start(Priced);
+    const value = { ...STORED, ...fields };
+    const reset = () => run(room.publish('rows', { key: 'k', value: STORED }));
+    await run(room.publish('events', { value: STORED }));
+    expect(await run(room.edit('events', await lastEvent(), value))).toBe(expected);
+    await reset();
+    expect(await run(room.publish('rows', { key: 'k', value }))).toBe(expected);
+    await reset();
+    expect(await send('rows', JSON.stringify(value))).toBe(expected);
+    expect(JSON.parse(await stored('rows'))).toEqual(expected === 'ok' ? value : STORED);
+  });
+
+  it('takes a field that an update names for input, but not the parts of a list', async () => {
+    const { room, run, send, stored } = await start(Priced);
+    await run(room.publish('rows', { key: 'k', value: STORED }));
+    expect(await run(room.update('rows', 'k', { list: [{ fee: 1 }] }))).toBe(REFUSED);
+    expect(await send('rows', '{"list":[{"fee":1}]}', { removed: [] })).toBe(REFUSED);
+    expect(await send('rows', '{"price":12}', { removed: [] })).toBe('ok');
+    expect(JSON.parse(await stored('rows'))).toEqual({ ...STORED, price: 12 });
+  });
+});
+
+describe('a schema that renames more fields than the server tries', () => {
+  const Item = z.object({ a: z.number() }).transform(({ a }) => ({ b: a }));
+  const Named = z.object({ b: z.number() }).transform(({ b }) => ({ c: b }));
+  const unlisted = (schema: z.ZodType): z.ZodType =>
+    ({ '~standard': { ...schema['~standard'], jsonSchema: undefined } }) as never;
+  const itemsUpTo = (count: number): object =>
+    Object.fromEntries(Array.from({ length: count }, (_, at) => [at, { a: 1 }]));
+  const schema = z.object({ items: z.record(z.string(), Item), last: z.object({ it: Named }) });
+
+  it.each([schema, unlisted(schema)])(
+    'stores no unknown field of a renamed name',
+    async (value) => {
+      const { bridge, stored } = await start(value);
+      const known = { items: itemsUpTo(300), last: { it: { b: 1 } } };
+      const text = JSON.stringify({ ...known, last: { it: { b: 1, a: 'secret' } } });
+      expect(await bridge('events', text)).toBe('ok');
+      expect(JSON.parse(await stored('events'))).toEqual(known);
+    },
+  );
+
+  it('refuses a value in which it cannot try them all', async () => {
+    const names = Array.from({ length: 1200 }, (_, at) => at.toString(36));
+    const validate = (it: Record<string, unknown>) => {
+      const values = names.map((name) => it[name]);
+      return values.every((one) => one === 1)
+        ? { value: { values } }
+        : { issues: [{ message: '' }] };
+    };
+    const { room, run } = await start({ '~standard': { version: 1, validate } } as never);
+    const value = Object.fromEntries([...names, 'secret'].map((name) => [name, 1]));
+    expect(await run(room.publish('events', { value }))).toBe('SchemaMismatch');
+  });
+});
