@@ -9,11 +9,6 @@ import { convertsRows, declaresField, lacksField } from './schema-fields.ts';
 /** A name in `except` that does not tell which field it means. */
 export class UnknownField extends RangeError {}
 export class MovedField extends RangeError {}
-export class UntestedMigration extends RangeError {
-  constructor({ name }: AnyTopic, version: number) {
-    super(`the migration of ${name} to version ${version} accepts no made-up value`);
-  }
-}
 
 export function choiceOf(verdict: unknown): Choice {
   const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;

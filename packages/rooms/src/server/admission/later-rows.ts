@@ -6,12 +6,13 @@ import { fieldOf, isSameValue, type Fields } from '@odradek/client/same-value';
 import { changesTo, versionOf, type FieldChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField, UntestedMigration, isCurrent } from './hidden-names.ts';
+import { MovedField, isCurrent } from './hidden-names.ts';
 import { inputOf, type KnownRow } from './known-row.ts';
 import { WILDCARD, madeUpFields, sourceOf } from './made-up-values.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import { FIELDS_TRIED_MAX, MigrationTrial, differences } from './migration-trials.ts';
 import { resultOf, without, type Outcome } from './migration-trials.ts';
+import { fieldsFedBy, fieldsFedInLaterRow } from './nearby-trials.ts';
 
 const REMEMBERED_MAX = 256;
 const SAMPLE = '7';
@@ -35,16 +36,17 @@ interface Case {
 }
 
 /**
- * Throws if a migration that the row has passed computes a shown field from a hidden one, or if that cannot be tested.
- * `stored` has the names of the row's known fields.
+ * Throws if a migration that the row has passed computes a shown field from a hidden one. Returns false if a function
+ * accepts no made-up value. `stored` has the names of the row's known fields.
  */
 export function checkLaterRow(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
   { kind, names }: Choice,
-): void {
-  if (names.length === 0) return;
+): boolean {
+  if (names.length === 0) return true;
+  let isTested = true;
   for (const version of versionsWithFunctions(topic)) {
     if (version > versionOf(row.record)) break;
     const changes = changesTo(topic, version);
@@ -59,7 +61,10 @@ export function checkLaterRow(
     if (kind === 'except') {
       const retired = names.filter((name) => !isCurrent(topic, row, stored, name));
       const isGuarded = (name: string): boolean => !isHidden(name);
-      checkExcept({ ...base, hidden: named, isGuarded }, retired.flatMap(earlierNames));
+      const it = { ...base, hidden: named, isGuarded };
+      if (retired.length > 0 && !checkRetired({ ...it, hidden: retired.flatMap(earlierNames) }))
+        isTested = false;
+      if (!checkExcept(it, retired.length > 0)) isTested = false;
       continue;
     }
     // As for an old row, `only` may list a field that the function brings. One that it asks for is older.
@@ -68,54 +73,78 @@ export function checkLaterRow(
     const hidden = asked.filter(isHidden);
     if (hidden.length > 0 && asked.some(isGuarded)) testedOutcome({ ...base, hidden, isGuarded });
   }
+  return isTested;
 }
 
-/** `retired` are the hidden fields that the schema no longer has. */
-function checkExcept(it: Case, retired: readonly string[]): void {
+/**
+ * For the hidden fields that the schema no longer has. The function may have moved them, so the row's other values are tried
+ * in them. Returns false if the function accepts nothing that is tried.
+ */
+function checkRetired(it: Case): boolean {
+  const { topic, changes, fields, hidden, isGuarded } = it;
+  const { trial, outcome } = trialOf(it);
+  if (outcome !== undefined) {
+    const fed = [...outcome.dependent, ...hidden.flatMap((name) => trial.destinationsOf(name))];
+    refuse(topic, fed.find(isGuarded));
+    return true;
+  }
+  const asked = trial.missingFields().filter((name) => hidden.includes(name));
+  const shown = without(
+    fields,
+    Object.keys(fields).filter((name) => !isGuarded(name)),
+  );
+  const fed = fieldsFedInLaterRow(changes, shown, asked);
+  const gone = fed ? undefined : asked.find((name) => !Object.hasOwn(fields, name));
+  if (gone !== undefined)
+    throw new MovedField(
+      `a migration of ${topic.name} may have moved ${gone}, which this row lacks: if the field is gone, take it out of the view`,
+    );
+  refuse(topic, fed?.find(isGuarded));
+  return fed !== undefined;
+}
+
+/** Hides a row only if a run shows that a guarded field depends on a hidden one. Returns false as `checkLaterRow` does. */
+function checkExcept(it: Case, hasRetired: boolean): boolean {
   const { topic, version, changes, seen, hidden, isGuarded } = it;
   const trial = new MigrationTrial(topic, version, seen);
   const asked = trial.missingFields().filter((name) => hidden.includes(name));
   const source = sourceOf(changes);
   const isNamed = asked.length > 0 || hidden.some((name) => source.includes(name));
   const sample = Object.fromEntries(hidden.map((name) => [name, SAMPLE]));
-  if (!isNamed && retired.length === 0 && !reactsTo(it, sample)) {
+  if (!isNamed && !hasRetired && !reactsTo(it, sample)) {
     // Only the row's own values count here, so that it is not hidden for what other values would do.
     if (reactsTo(it, realValuesOf(it))) refuse(topic, fieldFromRealValues(it, seen));
-    return;
+    return true;
   }
-  const outcome = testedOutcome(it);
-  if (outcome === undefined) {
-    if (isNamed) throw new UntestedMigration(topic, version);
-    return;
-  }
-  const fed = [
-    ...trial.addedFrom(hidden),
-    ...retired.flatMap((name) => trial.destinationsOf(name)),
-  ];
-  refuse(topic, fed.find(isGuarded));
-  // The function reads a field, and no made-up value leaves a trace. So it may only compare the real one, and drop it.
-  const gone = asked.find((name) => !changes.remove?.includes(name));
-  if (gone !== undefined && outcome.dependent.length === 0)
-    throw new MovedField(
-      `a migration of ${topic.name} reads ${gone} and does not keep it: drop the field with \`remove\`, or take it out of the view`,
-    );
+  if (testedOutcome(it) !== undefined) return true;
+  const real = { ...seen, ...realValuesOf(it) };
+  const result = resultOf(changes, real) ?? {};
+  // `fieldsFedBy` suspects each changed field of having a dropped one, which is no evidence.
+  const kept = hidden.filter((name) => fieldOf(result, name) !== undefined);
+  refuse(topic, fieldsFedBy(changes, real, kept)?.find(isGuarded));
+  return !isNamed;
 }
 
 /** Throws if a guarded field depends on a hidden one. Undefined if the function accepts nothing that is tried. */
 function testedOutcome(it: Case): Outcome | undefined {
-  const { topic, version, seen, hidden, isGuarded } = it;
-  const trial = new MigrationTrial(topic, version, seen);
-  let outcome = trial.outcomeWith(hidden);
-  if (outcome === undefined) {
-    // The function may need fields that only earlier rows have.
-    const missing = trial.missingFields().filter((name) => !hidden.includes(name));
-    const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
-    outcome = new MigrationTrial(topic, version, { ...seen, ...earlier }).outcomeWith(hidden);
-  }
-  outcome ??= outcomeWithoutRow(it);
+  const outcome = trialOf(it).outcome ?? outcomeWithoutRow(it);
   if (outcome === undefined) return undefined;
-  refuse(topic, outcome.dependent.find(isGuarded) ?? fieldFromRealValues(it, outcome.input));
+  refuse(it.topic, outcome.dependent.find(it.isGuarded) ?? fieldFromRealValues(it, outcome.input));
   return outcome;
+}
+
+function trialOf({ topic, version, seen, hidden }: Case): {
+  trial: MigrationTrial;
+  outcome: Outcome | undefined;
+} {
+  const first = new MigrationTrial(topic, version, seen);
+  const outcome = first.outcomeWith(hidden);
+  if (outcome !== undefined) return { trial: first, outcome };
+  // The function may need fields that only earlier rows have.
+  const missing = first.missingFields().filter((name) => !hidden.includes(name));
+  const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
+  const trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
+  return { trial, outcome: trial.outcomeWith(hidden) };
 }
 
 /** For a function that refuses the shown fields in their later form. They get made-up values, too. */

@@ -1,6 +1,7 @@
 /**
  * Migrates an old row for a user who sees only some of its fields. Runs with made-up values in the hidden fields decide
- * whether the user gets the row, and give its shown fields.
+ * whether the user gets the row, and give its shown fields. If the function accepts no made-up value, runs with values
+ * near the real ones decide, and the user gets the real result.
  */
 import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
 import { changesTo, lifted, versionOf, withChanges } from '@odradek/client/versions';
@@ -8,7 +9,7 @@ import type { AnyTopic } from '../../app/rules.ts';
 import { IndexedField } from '../../queries/indexed-field.ts';
 import { isWords } from '../../queries/search/hook.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField, UntestedMigration } from './hidden-names.ts';
+import { MovedField } from './hidden-names.ts';
 import { bytesOf, inputOf, knownPartOf, type KnownRow } from './known-row.ts';
 import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
 import {
@@ -18,13 +19,19 @@ import {
   resultOf,
   without,
 } from './migration-trials.ts';
+import { fieldsFedBy } from './nearby-trials.ts';
 import { listedFields } from './schema-fields.ts';
+
+/** A shorter text can turn up in another field by chance. */
+const TELLING_LENGTH_MIN = 6;
 
 export interface MigratedRow {
   /** It may still have the hidden fields. */
   readonly row: KnownRow;
   /** The fields whose real values differ from those of the made-up runs. */
   readonly replaced: readonly string[];
+  /** Whether a function has accepted no made-up value, so that its real result was taken. */
+  readonly isUntested?: boolean;
 }
 
 /** How a view divides the fields of a row at one migration. */
@@ -36,13 +43,14 @@ interface Division {
   readonly isGuarded: (name: string) => boolean;
 }
 
-/** Throws if a function computes a shown field from a hidden one, or accepts no made-up value. */
+/** Throws a `MovedField` if the made-up values show that a function computes a shown field from a hidden one. */
 export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): MigratedRow {
   const from = versionOf(row.record);
   const versions = versionsWithFunctions(topic).filter((version) => version > from);
   const hidesNothing = choice.kind === 'except' && choice.names.length === 0;
   if (versions.length === 0 || hidesNothing) return { row, replaced: [] };
   const unstable: string[] = [];
+  let isUntested = false;
   let value = inputOf(topic, row.record.value!);
   for (let version = from + 1; version <= topic.version!; version++) {
     const changes = changesTo(topic, version);
@@ -54,7 +62,17 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
     }
     const { trial, hidden, isGuarded } = divide(topic, version, input, choice);
     const outcome = trial.outcomeWith(hidden);
-    if (outcome === undefined) throw new UntestedMigration(topic, version);
+    if (outcome === undefined) {
+      const fed = fieldsFedBy(changes, input, hidden)?.find(isGuarded);
+      if (fed !== undefined)
+        throw new MovedField(`a migration of ${topic.name} computes ${fed} from a hidden field`);
+      isUntested = true;
+      value = afterFunctions(changes, input);
+      const copy = fieldWithHiddenText(input, Object(value), hidden, isGuarded);
+      if (copy !== undefined)
+        throw new MovedField(`a migration of ${topic.name} copies a hidden field into ${copy}`);
+      continue;
+    }
     const shown = outcome.dependent.find(isGuarded);
     if (shown !== undefined)
       throw new MovedField(`a migration of ${topic.name} computes ${shown} from a hidden field`);
@@ -63,7 +81,7 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   }
   const tried = bytesOf(topic, value);
   const isSame = tried.length === row.whole.length && tried.every((it, at) => it === row.whole[at]);
-  if (isSame) return { row, replaced: [] };
+  if (isSame) return { row, replaced: [], isUntested };
   const madeUp: Fields = Object(inputOf(topic, tried));
   const real: Fields = Object(inputOf(topic, row.whole));
   const indexed = neededByIndexes(topic, choice, madeUp, real);
@@ -72,6 +90,7 @@ export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): Mig
   return {
     row: { record: row.record, ...knownFormOf(topic, fields, choice) },
     replaced: differences(madeUp, real).filter((name) => !unstable.includes(name)),
+    isUntested,
   };
 }
 
@@ -93,6 +112,24 @@ function checkIndexed(
   const field = shown.find((name) => !unstable.includes(name));
   if (field !== undefined)
     throw new MovedField(`a migration of ${topic.name} computes ${field} from a hidden field`);
+}
+
+/** The first guarded field of a result that contains the text of a hidden field, unless the user sees that text anyway. */
+function fieldWithHiddenText(
+  input: Fields,
+  result: Fields,
+  hidden: readonly string[],
+  isGuarded: Division['isGuarded'],
+): string | undefined {
+  const textOf = (value: unknown): string =>
+    (JSON.stringify(value) ?? '').replace(/^"|"$/g, '').toLowerCase();
+  const seen = textOf(without(input, hidden));
+  const secrets = hidden
+    .map((name) => textOf(fieldOf(input, name)))
+    .filter((text) => text.length >= TELLING_LENGTH_MIN && !seen.includes(text));
+  return differences(input, result).find(
+    (name) => isGuarded(name) && secrets.some((it) => textOf(fieldOf(result, name)).includes(it)),
+  );
 }
 
 /**

@@ -48,18 +48,6 @@ export class MigrationTrial {
 
   /** The fields that the functions ask for by name, and that the row lacks. */
   missingFields(): string[] {
-    return this.#missingFor(this.#changes);
-  }
-
-  /** The fields of `add` whose functions ask for one of the `hidden` fields, whatever they make of it. */
-  addedFrom(hidden: readonly string[]): string[] {
-    const { add = {} } = this.#changes;
-    return Object.keys(add).filter((name) =>
-      this.#missingFor({ add: { [name]: add[name]! } }).some((it) => hidden.includes(it)),
-    );
-  }
-
-  #missingFor(changes: FieldChanges): string[] {
     const missing = new Set<string>();
     const isMissing = (row: object, name: string | symbol): boolean => {
       if (typeof name !== 'string' || name in row) return false;
@@ -72,7 +60,7 @@ export class MigrationTrial {
         has: (row, name) => !isMissing(row, name) && name in row,
         get: (row, name): unknown => (isMissing(row, name) ? substitute : Reflect.get(row, name)),
       };
-      resultOf(watched(changes, handler), this.#row);
+      resultOf(watched(this.#changes, handler), this.#row);
     }
     return [...missing];
   }

@@ -719,31 +719,82 @@ describe('an old row whose migration checks a hidden value', () => {
     const CODES = ['K1', 'K2'];
     const check: Check = (value) => z.enum(CODES).parse(value);
 
+    it.each(VERDICTS)('is migrated with the real one under %j, with a warning', (verdict) => {
+      const schema = Person.extend({ secret: z.string().optional() });
+      const { texts, warnings } = worldsOf(verdict, schema, converting(check), CODES);
+      expect(texts).toEqual([CONVERTED, CONVERTED]);
+      expect(warnings[0]).toContain('two `examples`');
+    });
+
+    it.each(VERDICTS)('is hidden under %j if the function copies the real one', (verdict) => {
+      const codes = ['code-1', 'code-2'];
+      const copying = leaking((value) => z.enum(codes).parse(value));
+      const schema = Person.extend({ secret: z.string().optional() });
+      const { texts, warnings } = worldsOf(verdict, schema, copying, codes);
+      expect(texts).toEqual([undefined, undefined]);
+      expect(warnings[0]).toContain('may have moved');
+    });
+
+    it.each(VERDICTS)(
+      'is hidden under %j if the function computes from the real one',
+      (verdict) => {
+        const computing = leaking((value) => CODES.indexOf(check(value) as string));
+        const schema = Person.extend({ secret: z.string().optional() });
+        const { texts, warnings } = worldsOf(verdict, schema, computing, CODES);
+        expect(texts).toEqual([undefined, undefined]);
+        expect(warnings[0]).toContain('may have moved');
+      },
+    );
+
     const UNDECLARED = [Person, unlisted(Person), NO_SCHEMA];
 
     it.each<[string, Migration]>([
-      ['keeps it', converting(check)],
-      ['drops it', ({ secret, ...rest }) => (check(secret), { ...rest, name: 'A' })],
-      ['copies it', leaking(check)],
-      ['computes from it', leaking((value) => CODES.indexOf(check(value) as string))],
-      ['puts it into a class', leaking((value) => CODES.includes(check(value) as string))],
-      ['moves only one', (row) => (check(row.secret) === CODES[0] ? { name: row.secret } : row)],
-    ])('is hidden in each world, with a warning, if the function %s', (_, migration) => {
-      for (const schema of [Person.extend({ secret: z.string().optional() }), ...UNDECLARED])
-        for (const verdict of VERDICTS) {
-          const { texts, warnings } = worldsOf(verdict, schema, migration, CODES);
-          expect(texts).toEqual([undefined, undefined]);
-          expect(warnings[0]).toContain('two `examples`');
-        }
+      ['keeps', converting(check)],
+      ['drops', ({ secret, ...rest }) => (check(secret), { ...rest, name: 'A' })],
+    ])('is shown if the function %s a field that the schema does not declare', (_, migration) => {
+      for (const schema of UNDECLARED) {
+        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, migration, CODES);
+        expect(texts).toEqual([CONVERTED, CONVERTED]);
+        expect(warnings[0]).toContain('two `examples`');
+      }
     });
 
-    it('hides a later row, whether or not the function has moved the fields into it', () => {
+    it.each<[string, unknown, Check, Check]>([
+      [
+        'a number',
+        4200,
+        (it) => Math.abs(Math.sqrt(Number(it)) - 65) < 1,
+        (it) => Number(it) * 100,
+      ],
+      [
+        'an object',
+        { at: 41 },
+        (it) => Math.abs(Object(it).at - 41.5) < 1,
+        (it) => Object(it).at - 1,
+      ],
+      [
+        'the only accepted value',
+        'Q',
+        (it) => String(it).charCodeAt(0) === 81,
+        (it) => String(it).charCodeAt(0),
+      ],
+    ])('is hidden if the function moves %s out of such a field', (_, secret, accepts, convert) => {
+      const moving: Migration = ({ secret: value, ...rest }) => {
+        if (!accepts(value)) throw new RangeError('not accepted');
+        return { ...rest, pay: convert(value) };
+      };
+      const { texts, warnings } = worldsOf(VERDICTS[0]!, NO_SCHEMA, moving, [secret]);
+      expect(texts).toEqual([undefined]);
+      expect(warnings[0]).toContain('may have moved');
+    });
+
+    it('shows a later row, unless the function would have moved the fields into it', () => {
       const later = (migration: Migration, row: object): string | undefined => {
         const { text } = start(() => ({ except: ['secret', 'pin'] }), NO_SCHEMA, migration);
         return text(JSON.stringify({ name: 'a', ...row }), 2);
       };
-      expect(later(converting(check), { secret: 'K1' })).toBeUndefined();
-      expect(later(converting(check), { note: 'K1' })).toBeUndefined();
+      expect(later(converting(check), { secret: 'K1' })).toBe('{"name":"a"}');
+      expect(later(converting(check), { note: 'K1' })).toBe('{"name":"a","note":"K1"}');
       const movesOne: Migration = ({ secret, ...rest }) => ({ ...rest, code: check(secret) });
       expect(later(movesOne, { code: 'K1' })).toBeUndefined();
       const convertsOne: Migration = ({ secret, ...rest }) => ({
@@ -758,6 +809,16 @@ describe('an old row whose migration checks a hidden value', () => {
       });
       expect(later(movesTwo, { year: 1990, code: 'K2' })).toBeUndefined();
     });
+
+    it('is hidden in each world if the function moves a field that the schema does not declare', () => {
+      const moving: Migration = ({ secret, ...rest }) =>
+        check(secret) === CODES[0] ? { ...rest, note: secret } : rest;
+      for (const schema of UNDECLARED) {
+        const { texts, warnings } = worldsOf(VERDICTS[0]!, schema, moving, CODES);
+        expect(texts).toEqual([undefined, undefined]);
+        expect(warnings[0]).toContain('may have moved');
+      }
+    });
   });
 });
 
@@ -771,6 +832,8 @@ describe('a row that was written after a migration', () => {
   });
   const TOP = ['director'];
   const isTop = (row: { grade?: string }): boolean => TOP.includes({ ...row }.grade!);
+  const GRADES = ['director', 'directos'];
+  const gradeOf = (value: unknown): string => z.enum(GRADES).parse(value);
   const hideGrade = () => ({ except: ['grade'] });
   const statusOf = (old: unknown): string => z.enum(TOP).or(z.literal('old')).parse(old) && 'new';
 
@@ -780,7 +843,8 @@ describe('a row that was written after a migration', () => {
     ['asks a helper', (row) => (isTop(row) ? { ...row, parking: true } : row)],
     ['raises a number', (row) => (isTop(row) ? { ...row, floor: row.floor + 1 } : row)],
     ['adds a field', { add: { parking: (row) => row.grade === TOP[0] } }],
-    ['drops it', ({ grade, ...rest }) => ({ ...rest, parking: grade === TOP[0] })],
+    ['drops it', ({ grade, ...rest }) => ({ ...rest, parking: grade === 'director' })],
+    ['accepts no made-up value', (row) => ({ ...row, floor: GRADES.indexOf(gradeOf(row.grade)) })],
     [
       'refuses the later form of another field',
       (row) => ({
@@ -812,6 +876,10 @@ describe('a row that was written after a migration', () => {
   it.each<[string, Migration]>([
     ['passes the hidden field on', (row) => ({ ...row, status: statusOf(row.status) })],
     ['converts it in its place', (row) => ({ ...row, grade: row.grade.trim(), floor: 0 })],
+    ['accepts only real values in it', (row) => ({ ...row, grade: gradeOf(row.grade), floor: 0 })],
+    ['drops it', ({ grade: _, ...rest }) => ({ ...rest, floor: 0 })],
+    ['checks and drops it', ({ grade, ...rest }) => (gradeOf(grade), { ...rest, floor: 1 })],
+    ['checks it while adding a field', { add: { floor: (row) => (gradeOf(row.grade), 0) } }],
     [
       'names it, and refuses the later form of another field',
       (row) => ({

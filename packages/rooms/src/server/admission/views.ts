@@ -18,7 +18,6 @@ import { isNewer } from './gate.ts';
 import {
   MovedField,
   UnknownField,
-  UntestedMigration,
   choiceOf,
   hiddenNames,
   namesComputedField,
@@ -40,9 +39,9 @@ const UNKNOWN = 'a view names a field that rows cannot have, so the whole row is
 const MOVED =
   'a view hides a field that the function of a migration may have moved, so the whole row is hidden: give `except` the new field too, or `only` the field that it comes from';
 const REPLACED =
-  'the function of a migration computes a shown field from a hidden one for some values, so the row is hidden once it is written again: hide that field too';
+  'the function of a migration computes a shown field from a hidden one for some values, so once the row is written again, it is hidden or users get the result: hide that field too';
 const UNTESTED =
-  'the function of a migration accepts no made-up value for the hidden fields, so the whole row is hidden: give these fields two `examples` in the schema, or change them with `convert`';
+  'the function of a migration accepts no made-up value for the hidden fields, so users may get what it computes from the real ones: give these fields two `examples` in the schema, or change them with `convert`';
 const REUSED =
   'a view shows a name that a migration has given to another field, so that field is hidden: list the earlier field too, or use `except`';
 const REQUIRED =
@@ -59,6 +58,8 @@ export interface Sight {
   readonly hidesRenamed?: boolean;
   /** The shown fields that have other values than the real row, because a migration computes these from hidden ones. */
   readonly replaced?: readonly string[];
+  /** As in `MigratedRow`. */
+  readonly isUntested?: boolean | undefined;
   readonly row: KnownRow;
 }
 
@@ -136,6 +137,7 @@ export function sightOf(
       if (reused !== undefined) warnings.warn(REUSED, { topic: name, field: reused }, name);
       const field = sight.replaced?.[0];
       if (field !== undefined) warnings.warn(REPLACED, { topic: name, room, key, field }, name);
+      if (sight.isUntested) warnings.warn(UNTESTED, { topic: name, room, key }, name);
       return sight;
     } catch (error) {
       if (isNewer(described!, row)) onNewerRow?.();
@@ -201,11 +203,11 @@ function wholeSight(topic: AnyTopic, record: LogRecord, row: KnownRow): Sight {
 }
 
 function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given: Choice): Sight {
-  const { row, replaced } = migratedFor(topic, real, given);
+  const { row, replaced, isUntested } = migratedFor(topic, real, given);
   const fields = [...fieldsOf(row.bytes)];
   const stored = fields.map(([name]) => name);
   const { kind } = given;
-  checkLaterRow(topic, row, stored, given);
+  const isTested = checkLaterRow(topic, row, stored, given);
   const names =
     kind === 'only' ? shownNames(topic, given.names) : hiddenNames(topic, row, stored, given.names);
   const hidesRenamed = kind === 'except' && namesComputedField(topic, row, stored, names);
@@ -228,6 +230,7 @@ function partialSight(topic: AnyTopic, record: LogRecord, real: KnownRow, given:
         shown,
         hides,
         hidesRenamed,
+        isUntested: isUntested || !isTested,
         replaced: replaced.filter((it) => !hides(it)),
         row: real,
       };
@@ -265,6 +268,5 @@ function shownAs(
 function warningFor(error: unknown): string | undefined {
   if (error instanceof UnknownField) return UNKNOWN;
   if (error instanceof MovedField) return MOVED;
-  if (error instanceof UntestedMigration) return UNTESTED;
   return error instanceof RequiredField ? REQUIRED : undefined;
 }
