@@ -3,19 +3,19 @@
  * It stands in for one that the migration's function could have got.
  */
 import { fieldOf, isSameValue, type Fields } from '@odradek/client/same-value';
-import { changesTo, versionOf, type FieldChanges } from '@odradek/client/versions';
+import { versionOf, type FieldChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import type { Choice } from './filled-fields.ts';
 import { MovedField, isCurrent } from './hidden-names.ts';
 import { inputOf, type KnownRow } from './known-row.ts';
-import { WILDCARD, madeUpFields, sourceOf } from './made-up-values.ts';
-import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
+import { divisionsOf, type Division } from './later-divisions.ts';
+import { WILDCARD, madeUpFields } from './made-up-values.ts';
+import { namesAt, trailOf } from './migrated-names.ts';
 import { FIELDS_TRIED_MAX, MigrationTrial, differences } from './migration-trials.ts';
 import { resultOf, without, type Outcome } from './migration-trials.ts';
 import { fieldsFedBy, fieldsFedInLaterRow } from './nearby-trials.ts';
 
 const REMEMBERED_MAX = 256;
-const SAMPLE = '7';
 
 /** By topic, and by a version with its hidden fields. No row has a part in these. */
 const outcomesByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Map<string, Outcome | undefined>>();
@@ -43,35 +43,28 @@ export function checkLaterRow(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
-  { kind, names }: Choice,
+  choice: Choice,
 ): boolean {
-  if (names.length === 0) return true;
+  const { kind, names } = choice;
+  if (names.length === 0 || (topic.version ?? 1) === 1) return true;
+  const written = versionOf(row.record);
+  const divisions = divisionsOf(topic, choice).filter((it) => it.version <= written);
+  if (divisions.length === 0) return true;
+  const fields: Fields = Object(inputOf(topic, row.record.value!));
+  const retired =
+    kind === 'only' ? [] : names.filter((name) => !isCurrent(topic, row, stored, name));
   let isTested = true;
-  for (const version of versionsWithFunctions(topic)) {
-    if (version > versionOf(row.record)) break;
-    const changes = changesTo(topic, version);
-    const fields: Fields = Object(inputOf(topic, row.record.value!));
-    const earlierNames = (name: string): readonly string[] =>
-      namesAt(trailOf(topic, name), version);
-    const named = names.flatMap(earlierNames);
-    const isListed = (name: string): boolean => named.includes(name) || isAmong(topic, name, names);
-    const isHidden = (name: string): boolean => isListed(name) === (kind === 'except');
-    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(changes.add ?? {})];
-    const base = { topic, version, changes, fields, seen: without(fields, absent) };
-    if (kind === 'except') {
-      const retired = names.filter((name) => !isCurrent(topic, row, stored, name));
-      const isGuarded = (name: string): boolean => !isHidden(name);
-      const it = { ...base, hidden: named, isGuarded };
-      if (retired.length > 0 && !checkRetired({ ...it, hidden: retired.flatMap(earlierNames) }))
-        isTested = false;
-      if (!checkExcept(it, retired.length > 0)) isTested = false;
+  for (const division of divisions) {
+    const { version, changes, hidden, isGuarded } = division;
+    const seen = division.seenIn(fields);
+    const it = { topic, version, changes, fields, seen, hidden, isGuarded };
+    if (kind === 'only') {
+      testedOutcome(it);
       continue;
     }
-    // As for an old row, `only` may list a field that the function brings. One that it asks for is older.
-    const asked = new MigrationTrial(topic, version, {}).missingFields();
-    const isGuarded = (name: string): boolean => isListed(name) && asked.includes(name);
-    const hidden = asked.filter(isHidden);
-    if (hidden.length > 0 && asked.some(isGuarded)) testedOutcome({ ...base, hidden, isGuarded });
+    const earlier = retired.flatMap((name) => namesAt(trailOf(topic, name), version));
+    if (earlier.length > 0 && !checkRetired({ ...it, hidden: earlier })) isTested = false;
+    if (!checkExcept(it, division, earlier.length > 0)) isTested = false;
   }
   return isTested;
 }
@@ -104,25 +97,22 @@ function checkRetired(it: Case): boolean {
 }
 
 /** Hides a row only if a run shows that a guarded field depends on a hidden one. Returns false as `checkLaterRow` does. */
-function checkExcept(it: Case, hasRetired: boolean): boolean {
-  const { topic, version, changes, seen, hidden, isGuarded } = it;
-  const trial = new MigrationTrial(topic, version, seen);
-  const asked = trial.missingFields().filter((name) => hidden.includes(name));
-  const source = sourceOf(changes);
-  const isNamed = asked.length > 0 || hidden.some((name) => source.includes(name));
-  const sample = Object.fromEntries(hidden.map((name) => [name, SAMPLE]));
-  if (!isNamed && !hasRetired && !reactsTo(it, sample)) {
-    // Only the row's own values count here, so that it is not hidden for what other values would do.
-    if (reactsTo(it, realValuesOf(it))) refuse(topic, fieldFromRealValues(it, seen));
+function checkExcept(it: Case, division: Division, hasRetired: boolean): boolean {
+  const { topic, changes, seen, hidden, isGuarded } = it;
+  const values = realValuesOf(it);
+  if (!division.isNamed && !division.reactsToSample && !hasRetired) {
+    // The function seems only to pass the hidden fields on, which a few runs with the row's own values confirm.
+    if (division.reactionsOf(seen)(values) || division.bareRowReactsTo(values))
+      refuse(topic, fieldFromRealValues(it, seen));
     return true;
   }
   if (testedOutcome(it) !== undefined) return true;
-  const real = { ...seen, ...realValuesOf(it) };
+  const real = { ...seen, ...values };
   const result = resultOf(changes, real) ?? {};
   // `fieldsFedBy` suspects each changed field of having a dropped one, which is no evidence.
   const kept = hidden.filter((name) => fieldOf(result, name) !== undefined);
   refuse(topic, fieldsFedBy(changes, real, kept)?.find(isGuarded));
-  return !isNamed;
+  return !division.isNamed;
 }
 
 /** Throws if a guarded field depends on a hidden one. Undefined if the function accepts nothing that is tried. */
@@ -164,21 +154,13 @@ function outcomeWithoutRow({ topic, version, changes, hidden }: Case): Outcome |
 }
 
 function realValuesOf({ topic, fields, hidden }: Case): Fields {
-  const entries = hidden.flatMap((name) => {
-    const stored = [name, ...trailOf(topic, name).successors].find((it) =>
-      Object.hasOwn(fields, it),
-    );
-    return stored === undefined ? [] : [[name, fields[stored]] as const];
-  });
-  return Object.fromEntries(entries);
-}
-
-/** A few runs, which spare the full test where a function only passes the hidden fields on. */
-function reactsTo(it: Case, values: Fields): boolean {
-  return [it.seen, {}].some((row) => {
-    const result = resultOf(it.changes, { ...row, ...values });
-    return differences(result ?? {}, resultOf(it.changes, row) ?? {}).some(it.isGuarded);
-  });
+  const isStored = (name: string): boolean => Object.hasOwn(fields, name);
+  let values: Fields = {};
+  for (const name of hidden) {
+    const stored = isStored(name) ? name : trailOf(topic, name).successors.find(isStored);
+    if (stored !== undefined) values = { ...values, [name]: fields[stored] };
+  }
+  return values;
 }
 
 /**

@@ -15,7 +15,20 @@ export interface Trail {
   readonly steps: readonly (readonly string[])[];
 }
 
+const TRAILS_MAX = 256;
+const trailsByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Map<string, Trail>>();
+
 export function trailOf(topic: AnyTopic, name: string): Trail {
+  let trails = trailsByTopic.get(topic);
+  if (trails === undefined || trails.size >= TRAILS_MAX) {
+    trails = new Map();
+    trailsByTopic.set(topic, trails);
+  }
+  if (!trails.has(name)) trails.set(name, follow(topic, name));
+  return trails.get(name)!;
+}
+
+function follow(topic: AnyTopic, name: string): Trail {
   const steps: string[][] = [];
   let carried: string[] = [];
   let isMigrated = false;

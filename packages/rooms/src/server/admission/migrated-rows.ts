@@ -46,6 +46,7 @@ interface Division {
 /** Throws a `MovedField` if the made-up values show that a function computes a shown field from a hidden one. */
 export function migratedFor(topic: AnyTopic, row: KnownRow, choice: Choice): MigratedRow {
   const from = versionOf(row.record);
+  if (from >= (topic.version ?? 1)) return { row, replaced: [] };
   const versions = versionsWithFunctions(topic).filter((version) => version > from);
   const hidesNothing = choice.kind === 'except' && choice.names.length === 0;
   if (versions.length === 0 || hidesNothing) return { row, replaced: [] };

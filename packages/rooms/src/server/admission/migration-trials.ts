@@ -61,6 +61,7 @@ export class MigrationTrial {
         get: (row, name): unknown => (isMissing(row, name) ? substitute : Reflect.get(row, name)),
       };
       resultOf(watched(this.#changes, handler), this.#row);
+      if (missing.size === 0) break;
     }
     return [...missing];
   }
@@ -90,8 +91,10 @@ export class MigrationTrial {
 }
 
 /** Takes a row after `rename` and `convert`. The functions get a copy, because they may change their argument. */
-export function afterFunctions({ add, remove = [], value }: FieldChanges, row: unknown): unknown {
-  const changed = withChanges(copyOf(row), { remove }, add);
+export function afterFunctions({ add, remove, value }: FieldChanges, row: unknown): unknown {
+  const copy = copyOf(row);
+  const isReady = !add && !remove && isPlainObject(copy);
+  const changed = isReady ? copy : withChanges(copy, { remove: remove ?? [] }, add);
   return value ? value(changed) : changed;
 }
 
@@ -117,11 +120,23 @@ function watched(changes: FieldChanges, handler: ProxyHandler<object>): FieldCha
 function copyOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyOf);
   if (!isPlainObject(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, copyOf(part)]));
+  const copy: Record<string, unknown> = { ...value };
+  for (const name of Object.keys(copy))
+    if (typeof copy[name] === 'object') copy[name] = copyOf(copy[name]);
+  return copy;
 }
 
-export const without = (row: Fields, names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(row).filter(([name]) => !names.includes(name)));
+export function without(row: Fields, names: readonly string[]): Fields {
+  const rest: Record<string, unknown> = {};
+  for (const name of Object.keys(row)) {
+    if (names.includes(name)) continue;
+    // An assignment to this name would set the prototype.
+    if (name === '__proto__')
+      Object.defineProperty(rest, name, { value: row[name], enumerable: true });
+    else rest[name] = row[name];
+  }
+  return rest;
+}
 
 export const differences = (one: Fields, other: Fields): string[] =>
   Object.keys({ ...one, ...other }).filter(

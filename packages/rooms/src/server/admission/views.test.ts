@@ -866,6 +866,15 @@ describe('a row that was written after a migration', () => {
     }
   });
 
+  it('is hidden if a helper uses the hidden field in some rows, although that field has changed', () => {
+    const rank = (row: { grade?: string }): number => row.grade?.length ?? 0;
+    const migration: Migration = (row) =>
+      row.status === 'lead' ? { ...row, floor: rank(row) } : row;
+    const { text } = start(hideGrade, Staff, migration);
+    expect(text('{"id":1,"status":"lead","floor":8}', 2)).toBeUndefined();
+    expect(text('{"id":1,"status":"new","floor":8}', 2)).toBe('{"id":1,"status":"new","floor":8}');
+  });
+
   it('is hidden if the function has given a name in `only` to a field that is not listed', () => {
     const swap: Migration = ({ title, secret }) => ({ name: title, title: secret });
     const later = (...only: string[]) =>
