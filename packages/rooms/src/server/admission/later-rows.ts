@@ -3,18 +3,19 @@
  * It stands in for one that the migration's function could have got.
  */
 import { fieldOf, isSameValue, type Fields } from '@odradek/client/same-value';
-import { changesTo, versionOf, type FieldChanges } from '@odradek/client/versions';
+import { versionOf, type FieldChanges } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import type { Choice } from './filled-fields.ts';
-import { MovedField, UntestedMigration, isCurrent } from './hidden-names.ts';
+import { MovedField, isCurrent } from './hidden-names.ts';
 import { inputOf, type KnownRow } from './known-row.ts';
-import { WILDCARD, madeUpFields, sourceOf } from './made-up-values.ts';
-import { isAmong, namesAt, trailOf, versionsWithFunctions } from './migrated-names.ts';
+import { divisionsOf, type Division } from './later-divisions.ts';
+import { WILDCARD, madeUpFields } from './made-up-values.ts';
+import { namesAt, trailOf } from './migrated-names.ts';
 import { FIELDS_TRIED_MAX, MigrationTrial, differences } from './migration-trials.ts';
 import { resultOf, without, type Outcome } from './migration-trials.ts';
+import { fieldsFedBy, fieldsFedInLaterRow } from './nearby-trials.ts';
 
 const REMEMBERED_MAX = 256;
-const SAMPLE = '7';
 
 /** By topic, and by a version with its hidden fields. No row has a part in these. */
 const outcomesByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Map<string, Outcome | undefined>>();
@@ -35,87 +36,105 @@ interface Case {
 }
 
 /**
- * Throws if a migration that the row has passed computes a shown field from a hidden one, or if that cannot be tested.
- * `stored` has the names of the row's known fields.
+ * Throws if a migration that the row has passed computes a shown field from a hidden one. Returns false if a function
+ * accepts no made-up value. `stored` has the names of the row's known fields.
  */
 export function checkLaterRow(
   topic: AnyTopic,
   row: KnownRow,
   stored: readonly string[],
-  { kind, names }: Choice,
-): void {
-  if (names.length === 0) return;
-  for (const version of versionsWithFunctions(topic)) {
-    if (version > versionOf(row.record)) break;
-    const changes = changesTo(topic, version);
-    const fields: Fields = Object(inputOf(topic, row.record.value!));
-    const earlierNames = (name: string): readonly string[] =>
-      namesAt(trailOf(topic, name), version);
-    const named = names.flatMap(earlierNames);
-    const isListed = (name: string): boolean => named.includes(name) || isAmong(topic, name, names);
-    const isHidden = (name: string): boolean => isListed(name) === (kind === 'except');
-    const absent = [...Object.keys(fields).filter(isHidden), ...Object.keys(changes.add ?? {})];
-    const base = { topic, version, changes, fields, seen: without(fields, absent) };
-    if (kind === 'except') {
-      const retired = names.filter((name) => !isCurrent(topic, row, stored, name));
-      const isGuarded = (name: string): boolean => !isHidden(name);
-      checkExcept({ ...base, hidden: named, isGuarded }, retired.flatMap(earlierNames));
+  choice: Choice,
+): boolean {
+  const { kind, names } = choice;
+  if (names.length === 0 || (topic.version ?? 1) === 1) return true;
+  const written = versionOf(row.record);
+  const divisions = divisionsOf(topic, choice).filter((it) => it.version <= written);
+  if (divisions.length === 0) return true;
+  const fields: Fields = Object(inputOf(topic, row.record.value!));
+  const retired =
+    kind === 'only' ? [] : names.filter((name) => !isCurrent(topic, row, stored, name));
+  let isTested = true;
+  for (const division of divisions) {
+    const { version, changes, hidden, isGuarded } = division;
+    const seen = division.seenIn(fields);
+    const it = { topic, version, changes, fields, seen, hidden, isGuarded };
+    if (kind === 'only') {
+      testedOutcome(it);
       continue;
     }
-    // As for an old row, `only` may list a field that the function brings. One that it asks for is older.
-    const asked = new MigrationTrial(topic, version, {}).missingFields();
-    const isGuarded = (name: string): boolean => isListed(name) && asked.includes(name);
-    const hidden = asked.filter(isHidden);
-    if (hidden.length > 0 && asked.some(isGuarded)) testedOutcome({ ...base, hidden, isGuarded });
+    const earlier = retired.flatMap((name) => namesAt(trailOf(topic, name), version));
+    if (earlier.length > 0 && !checkRetired({ ...it, hidden: earlier })) isTested = false;
+    if (!checkExcept(it, division, earlier.length > 0)) isTested = false;
   }
+  return isTested;
 }
 
-/** `retired` are the hidden fields that the schema no longer has. */
-function checkExcept(it: Case, retired: readonly string[]): void {
-  const { topic, version, changes, seen, hidden, isGuarded } = it;
-  const trial = new MigrationTrial(topic, version, seen);
+/**
+ * For the hidden fields that the schema no longer has. The function may have moved them, so the row's other values are tried
+ * in them. Returns false if the function accepts nothing that is tried.
+ */
+function checkRetired(it: Case): boolean {
+  const { topic, changes, fields, hidden, isGuarded } = it;
+  const { trial, outcome } = trialOf(it);
+  if (outcome !== undefined) {
+    const fed = [...outcome.dependent, ...hidden.flatMap((name) => trial.destinationsOf(name))];
+    refuse(topic, fed.find(isGuarded));
+    return true;
+  }
   const asked = trial.missingFields().filter((name) => hidden.includes(name));
-  const source = sourceOf(changes);
-  const isNamed = asked.length > 0 || hidden.some((name) => source.includes(name));
-  const sample = Object.fromEntries(hidden.map((name) => [name, SAMPLE]));
-  if (!isNamed && retired.length === 0 && !reactsTo(it, sample)) {
-    // Only the row's own values count here, so that it is not hidden for what other values would do.
-    if (reactsTo(it, realValuesOf(it))) refuse(topic, fieldFromRealValues(it, seen));
-    return;
-  }
-  const outcome = testedOutcome(it);
-  if (outcome === undefined) {
-    if (isNamed) throw new UntestedMigration(topic, version);
-    return;
-  }
-  const fed = [
-    ...trial.addedFrom(hidden),
-    ...retired.flatMap((name) => trial.destinationsOf(name)),
-  ];
-  refuse(topic, fed.find(isGuarded));
-  // The function reads a field, and no made-up value leaves a trace. So it may only compare the real one, and drop it.
-  const gone = asked.find((name) => !changes.remove?.includes(name));
-  if (gone !== undefined && outcome.dependent.length === 0)
+  const shown = without(
+    fields,
+    Object.keys(fields).filter((name) => !isGuarded(name)),
+  );
+  const fed = fieldsFedInLaterRow(changes, shown, asked);
+  const gone = fed ? undefined : asked.find((name) => !Object.hasOwn(fields, name));
+  if (gone !== undefined)
     throw new MovedField(
-      `a migration of ${topic.name} reads ${gone} and does not keep it: drop the field with \`remove\`, or take it out of the view`,
+      `a migration of ${topic.name} may have moved ${gone}, which this row lacks: if the field is gone, take it out of the view`,
     );
+  refuse(topic, fed?.find(isGuarded));
+  return fed !== undefined;
+}
+
+/** Hides a row only if a run shows that a guarded field depends on a hidden one. Returns false as `checkLaterRow` does. */
+function checkExcept(it: Case, division: Division, hasRetired: boolean): boolean {
+  const { topic, changes, seen, hidden, isGuarded } = it;
+  const values = realValuesOf(it);
+  if (!division.isNamed && !division.reactsToSample && !hasRetired) {
+    // The function seems only to pass the hidden fields on, which a few runs with the row's own values confirm.
+    if (division.reactionsOf(seen)(values) || division.bareRowReactsTo(values))
+      refuse(topic, fieldFromRealValues(it, seen));
+    return true;
+  }
+  if (testedOutcome(it) !== undefined) return true;
+  const real = { ...seen, ...values };
+  const result = resultOf(changes, real) ?? {};
+  // `fieldsFedBy` suspects each changed field of having a dropped one, which is no evidence.
+  const kept = hidden.filter((name) => fieldOf(result, name) !== undefined);
+  refuse(topic, fieldsFedBy(changes, real, kept)?.find(isGuarded));
+  return !division.isNamed;
 }
 
 /** Throws if a guarded field depends on a hidden one. Undefined if the function accepts nothing that is tried. */
 function testedOutcome(it: Case): Outcome | undefined {
-  const { topic, version, seen, hidden, isGuarded } = it;
-  const trial = new MigrationTrial(topic, version, seen);
-  let outcome = trial.outcomeWith(hidden);
-  if (outcome === undefined) {
-    // The function may need fields that only earlier rows have.
-    const missing = trial.missingFields().filter((name) => !hidden.includes(name));
-    const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
-    outcome = new MigrationTrial(topic, version, { ...seen, ...earlier }).outcomeWith(hidden);
-  }
-  outcome ??= outcomeWithoutRow(it);
+  const outcome = trialOf(it).outcome ?? outcomeWithoutRow(it);
   if (outcome === undefined) return undefined;
-  refuse(topic, outcome.dependent.find(isGuarded) ?? fieldFromRealValues(it, outcome.input));
+  refuse(it.topic, outcome.dependent.find(it.isGuarded) ?? fieldFromRealValues(it, outcome.input));
   return outcome;
+}
+
+function trialOf({ topic, version, seen, hidden }: Case): {
+  trial: MigrationTrial;
+  outcome: Outcome | undefined;
+} {
+  const first = new MigrationTrial(topic, version, seen);
+  const outcome = first.outcomeWith(hidden);
+  if (outcome !== undefined) return { trial: first, outcome };
+  // The function may need fields that only earlier rows have.
+  const missing = first.missingFields().filter((name) => !hidden.includes(name));
+  const earlier = Object.fromEntries(missing.map((name) => [name, WILDCARD]));
+  const trial = new MigrationTrial(topic, version, { ...seen, ...earlier });
+  return { trial, outcome: trial.outcomeWith(hidden) };
 }
 
 /** For a function that refuses the shown fields in their later form. They get made-up values, too. */
@@ -135,21 +154,13 @@ function outcomeWithoutRow({ topic, version, changes, hidden }: Case): Outcome |
 }
 
 function realValuesOf({ topic, fields, hidden }: Case): Fields {
-  const entries = hidden.flatMap((name) => {
-    const stored = [name, ...trailOf(topic, name).successors].find((it) =>
-      Object.hasOwn(fields, it),
-    );
-    return stored === undefined ? [] : [[name, fields[stored]] as const];
-  });
-  return Object.fromEntries(entries);
-}
-
-/** A few runs, which spare the full test where a function only passes the hidden fields on. */
-function reactsTo(it: Case, values: Fields): boolean {
-  return [it.seen, {}].some((row) => {
-    const result = resultOf(it.changes, { ...row, ...values });
-    return differences(result ?? {}, resultOf(it.changes, row) ?? {}).some(it.isGuarded);
-  });
+  const isStored = (name: string): boolean => Object.hasOwn(fields, name);
+  let values: Fields = {};
+  for (const name of hidden) {
+    const stored = isStored(name) ? name : trailOf(topic, name).successors.find(isStored);
+    if (stored !== undefined) values = { ...values, [name]: fields[stored] };
+  }
+  return values;
 }
 
 /**
