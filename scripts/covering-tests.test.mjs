@@ -38,7 +38,10 @@ it('runs no tests of other packages that do not load the change', () => {
 it('lists the covering tests that it does not run', () => {
   const ofProtocol = covering('packages/protocol/src/bytes/reader.ts');
   expect(ofProtocol.direct).toEqual([]);
-  expect(countByFolder(ofProtocol.indirect)).toMatch(/^packages\/broker \(\d+\), /);
+  const listed = countByFolder(ofProtocol.indirect);
+  expect(listed).toMatch(/(^|, )packages\/broker \(\d+\), /);
+  const counts = listed.match(/\d+(?=\))/g).map(Number);
+  expect(counts).toEqual(counts.toSorted((one, other) => other - one));
   expect(covering('packages/rooms/src/entry.ts').system).toEqual(
     expect.arrayContaining(testsIn('test/rooms')),
   );
