@@ -36,14 +36,3 @@ it('uploads an orphan and reports a discarded file of a76587c2', async () => {
   expect(server.statuses.get(data.orphan.key)).toBe('ready');
   expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
 });
-
-it('fetches a wanted file of ade25c62', async () => {
-  type Data = Tables & { readonly file: RoomFile; readonly bytes: string };
-  const data = await storedData<Data>('file-wanted-ade25c62');
-  const server = new TestServer();
-  server.statuses.set(data.file.key, 'ready');
-  server.contents.set(data.file.key, Buffer.from(data.bytes, 'base64'));
-  const bob = openDevice(server, 'bob', await storageOf(data));
-  await server.pass(2);
-  expect([bob.storage.bytes, bob.errors]).toEqual([data.file.ref.size, []]);
-});

@@ -1,8 +1,8 @@
 /** Tests the queue and the cache of files through their ports, in virtual time. */
-import { beforeEach, describe, expect, it, vi } from 'vitest';
+import { beforeEach, describe, expect, it } from 'vitest';
 import { MIB, TestServer, openDevice } from './virtual-files.ts';
 import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
-import { WANTED, type RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
+import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
 import { countUnsentFiles } from '../../../packages/rooms/src/client/files/hook.ts';
 import { FileStore } from '../../../packages/rooms/src/client/files/stores.ts';
 import { KEPT } from '../../../packages/rooms/src/client/storage/format.ts';
@@ -22,9 +22,6 @@ async function uploaded(size: number): Promise<RoomFile> {
   await server.pass(2);
   return file;
 }
-
-const wantedIn = ({ storage }: typeof ann): Promise<unknown[]> =>
-  storage.transact('read', (it) => it.list(WANTED));
 
 function cutOnceBehind(bytes: number): void {
   server.onChunk = (_, offset) => {
@@ -362,78 +359,23 @@ describe('the cache', () => {
       await server.pass(10 * 60);
       expect(shown.snapshot).toMatchObject({ state: 'missing', url: undefined });
       expect([ann.storage.bytes, bob.storage.bytes, ann.urls.size]).toEqual([0, 0, 0]);
+      expect(ann.errors).toEqual([]);
+      expect(bob.errors).toMatchObject(status === 'gone' ? [] : [{ errorName: 'FileEvicted' }]);
       ann.files.endReading(file, shown);
-      if (status === 'unknown') await bob.files.discard(file);
       await server.pass(10 * 60);
       expect(server.clock.pendingTimers).toBe(0);
     },
   );
-});
 
-describe('a kept file that the server has called unknown', () => {
-  async function dropped(device: typeof ann): Promise<RoomFile> {
+  it("reports that it has removed the user's own kept file, and can keep it again", async () => {
     const file = await uploaded(10);
-    await device.files.obtain(file, 'keep');
+    await ann.files.obtain(file, 'keep');
     server.statuses.delete(file.key);
-    device.reconnect();
-    await server.pass(65);
-    expect(device.storage.bytes).toBe(0);
-    return file;
-  }
-
-  it.each(['ann', 'bob'])('returns to the device of %s after a reload, as kept', async (user) => {
-    const before = user === 'ann' ? ann : bob;
-    const file = await dropped(before);
-    expect(JSON.stringify(await wantedIn(before))).not.toContain(file.ref.name);
-    before.files.close();
-    server.statuses.set(file.key, 'ready');
-    const device = openDevice(server, user, before.storage);
-    await server.pass(2);
-    await device.files.space.setBudget(0);
-    device.setOnline(false);
-    const shown = device.show(file);
-    await server.pass(1);
-    expect([shown.snapshot.state, device.errors, await wantedIn(device)]).toEqual([
-      'ready',
-      [],
-      [],
-    ]);
-  });
-
-  it('returns without a new connection, also if the device was full', async () => {
-    const file = await uploaded(10);
-    await bob.files.obtain(file, 'keep');
-    const { transact } = bob.storage;
-    const full = new DOMException('full', 'QuotaExceededError');
-    vi.spyOn(bob.storage, 'transact').mockImplementation((mode, work) =>
-      transact(mode, (inner) =>
-        work({
-          ...inner,
-          put(table, key, value) {
-            if (table === WANTED && bob.storage.bytes > 0) throw full;
-            inner.put(table, key, value);
-          },
-        }),
-      ),
-    );
-    server.statuses.delete(file.key);
-    bob.reconnect();
-    await server.pass(2);
-    expect(bob.storage.bytes).toBe(0);
-    server.statuses.set(file.key, 'ready');
     await server.pass(10 * 60);
-    expect(bob.storage.bytes).toBe(10);
-  });
-
-  it.each(['discarded', 'erased', 'unknown for 30 days'])('is given up if %s', async (end) => {
-    const file = await dropped(bob);
-    if (end === 'discarded') await bob.files.discard(file);
-    else if (end === 'erased') server.statuses.set(file.key, 'gone');
-    else server.clock.advance(30 * 24 * 3_600_000);
-    bob.reconnect();
-    await server.pass(2);
-    expect(await wantedIn(bob)).toEqual([]);
-    expect(bob.errors).toMatchObject(end.endsWith('days') ? [{ errorName: 'FileEvicted' }] : []);
+    expect([ann.storage.bytes, ann.errors]).toMatchObject([0, [{ errorName: 'FileEvicted' }]]);
+    server.statuses.set(file.key, 'ready');
+    await ann.files.obtain(file, 'keep');
+    expect(ann.storage.bytes).toBe(10);
   });
 });
 

@@ -5,16 +5,7 @@ import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Discards } from './discards.ts';
 import { entryMachine, type EntryEvent } from './entry.machine.ts';
 import { isFull } from './failures.ts';
-import {
-  CACHED,
-  WANTED,
-  blocksTableOf,
-  isUnsent,
-  lacksRecord,
-  tableOf,
-  type Entry,
-  type WantedFile,
-} from './format.ts';
+import { CACHED, blocksTableOf, isUnsent, lacksRecord, tableOf, type Entry } from './format.ts';
 import { UNSENT } from './hook.ts';
 import type { News } from './ports.ts';
 
@@ -101,15 +92,9 @@ export class Catalog {
       const hadRecord = entry.hadRecord === true || entry.state !== 'draft';
       return { ...entry, state, failure, hadRecord, usedAtMs: this.#options.clock.wallTimeMs() };
     };
-    const isWanted = (entry: Entry): boolean =>
-      entry.isKept &&
-      seen.state === 'cached' &&
-      event !== 'file.erased' &&
-      event !== 'file.discarded';
     const decideAndNote: Decide = async (before, transaction) => {
       const after = decide(before);
       if (isDiscard && before && !after) await this.discards.note(transaction, before);
-      if (before && !after && isWanted(before)) this.#noteWanted(transaction, before);
       return after;
     };
     return this.change(seen.path, 'strict', decideAndNote, event).catch(async (error: unknown) => {
@@ -117,10 +102,6 @@ export class Catalog {
       if (isFull(error) && isDiscard) {
         await this.change(seen.path, 'strict', decide, event);
         return this.get(seen.path) ? undefined : this.discards.noteAfterRemoval(seen);
-      }
-      if (isFull(error) && state === 'removed' && isWanted(seen)) {
-        await this.change(seen.path, 'strict', decide, event);
-        return this.#options.storage.transact('strict', async (it) => this.#noteWanted(it, seen));
       }
       if (isFull(error) && event === 'record.removed') return undefined;
       // A device that is full of unsent files gets space only by uploading them.
@@ -157,12 +138,6 @@ export class Catalog {
       this.#options.post({ type: 'entry', path, event });
       this.#note(path, entry, event);
     });
-  }
-
-  #noteWanted(transaction: StorageTransaction, { room, ref, key, path }: Entry): void {
-    const sinceMs = this.#options.clock.wallTimeMs();
-    const file: WantedFile = { room, ref: { ...ref, name: ref.id }, key, path, sinceMs };
-    transaction.put(WANTED, path, file);
   }
 
   async #read(transaction: StorageTransaction, path: string): Promise<Entry | undefined> {

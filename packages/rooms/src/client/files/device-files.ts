@@ -38,7 +38,6 @@ import { StatusWatch } from './status-watch.ts';
 import { SMALL_BYTES_MAX, Turns } from './turns.ts';
 import { UploadList } from './upload-list.ts';
 import { Uploader } from './uploader.ts';
-import { Wanted } from './wanted.ts';
 
 const BUDGET_BYTES = 256 * 2 ** 20;
 const BUDGET_BYTES_IN_MEMORY = 32 * 2 ** 20;
@@ -63,7 +62,6 @@ export class DeviceFiles implements FilesPart {
   readonly #drafts: Drafts;
   readonly #uploader: Uploader;
   readonly #review: Review;
-  readonly #wanted: Wanted;
   readonly #changes: RecentChanges;
   /** A storage fails for a moment while the browser clears it. */
   readonly #loading: Job;
@@ -86,8 +84,7 @@ export class DeviceFiles implements FilesPart {
     this.uploads = new UploadList(context);
     this.#drafts = new Drafts(context, watch);
     this.#uploader = new Uploader(context, this.space);
-    this.#wanted = new Wanted(context, (file) => this.obtain(file, 'keep'));
-    this.#review = new Review(context, watch, this.space, this.#wanted);
+    this.#review = new Review(context, watch, this.space);
     this.#context = {
       ...context,
       watch,
@@ -162,9 +159,7 @@ export class DeviceFiles implements FilesPart {
   async discard({ path }: RoomFile): Promise<boolean> {
     // This waits until the writes of earlier calls are stored.
     await this.#front.publisher.unsent();
-    const isDiscarded = await this.#drafts.discard(path, this.#closed);
-    if (isDiscarded) await this.#wanted.forget(path);
-    return isDiscarded;
+    return this.#drafts.discard(path, this.#closed);
   }
 
   async flush(options?: WaitOptions, room?: string): Promise<void> {

@@ -31,7 +31,7 @@ export function discardError({ room, id }: Discard): RoomError {
   return new RoomError({ errorName: 'FileDiscarded', reason }, room);
 }
 
-/** Undefined unless the event has removed a file's only copy without the app's request. */
+/** Undefined unless the event has removed a file's only copy, or a kept one, without the app's request. */
 export function evictionError(
   removed: Entry,
   event: EntryEvent | undefined,
@@ -44,6 +44,9 @@ export function evictionError(
       'FileEvicted',
       'it lost its record before its upload, and its space was needed',
     );
+  // The right may return, as after a rollback, and only the app knows whether it then still wants the file.
+  if (removed.isKept && (event === 'reference.lost' || event === 'file.unwanted'))
+    return fileError(removed, 'FileEvicted', 'it was kept, but the user cannot read it any more');
   return undefined;
 }
 

@@ -15,8 +15,6 @@ export const BUDGET = 'budget';
 export const RESERVE = 'reserve';
 /** Has one value: an array of the latest `Discard`s, oldest first. */
 export const DISCARDED = 'discarded';
-/** `WantedFile` by its path. */
-export const WANTED = 'wanted';
 /** A *body* is one copy of a file's bytes. Its table has the blocks as `Uint8Array`, by their numbers. */
 export const blocksTableOf = (body: string): string => `blocks|${body}`;
 
@@ -47,11 +45,6 @@ export interface Entry extends RoomFile {
 export interface Discard {
   readonly room: string;
   readonly id: string;
-}
-
-/** A kept file whose copy the device has dropped. It may have been erased, so its id stands in for its name. */
-export interface WantedFile extends RoomFile {
-  readonly sinceMs: number;
 }
 
 /** A body that is being written, or whose writer has crashed. */

@@ -14,7 +14,6 @@ import { Job, pause } from './job.ts';
 import { idsInWrites } from './mentions.ts';
 import type { Space } from './space.ts';
 import { askStatus, type StatusWatch } from './status-watch.ts';
-import type { Wanted } from './wanted.ts';
 
 /** A server announces erasures, but not that the user has lost a right in a room that the device has not joined. */
 const INTERVAL_MS = 10 * 60_000;
@@ -36,7 +35,6 @@ export class Review {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
   readonly #space: Space;
-  readonly #wanted: Wanted;
   readonly #job: Job;
   /** Opened files have a job of their own, so that they wait neither for a large review nor for its pause. */
   readonly #openedJob: Job;
@@ -51,11 +49,10 @@ export class Review {
   #restedMs = 0;
   #recoveredMs = 0;
 
-  constructor(context: FilesContext, watch: StatusWatch, space: Space, wanted: Wanted) {
+  constructor(context: FilesContext, watch: StatusWatch, space: Space) {
     this.#context = context;
     this.#watch = watch;
     this.#space = space;
-    this.#wanted = wanted;
     this.#job = new Job(context, {
       step: (signal) => this.#step(signal),
       onFailure: context.onFailure,
@@ -171,8 +168,7 @@ export class Review {
     this.#watch.askAgain(({ room }, status) => isDue(room) && status === 'ready');
     const entries = isLeading() ? catalog.list(({ room }) => isDue(room)) : [];
     await this.#judge(entries, rooms === 'all', signal);
-    const wanted = isLeading() ? await this.#wanted.review(isDue, signal) : 0;
-    return entries.length + wanted + this.#watch.size;
+    return entries.length + this.#watch.size;
   }
 
   /** Only a full review searches the outbox for the drafts that the server has never awaited. */
