@@ -74,6 +74,16 @@ const status = (page: Page) => page.evaluate(() => tab.status());
 const QUOTA_BYTES = 10_000_000;
 const PIECES = 160;
 
+const ANSWER_MS = 10_000;
+
+/** While it clears the storage, Chromium can leave a call unanswered for ever. The result is then undefined. */
+function unlessUnanswered<T>(call: Promise<T>): Promise<T | undefined> {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => resolve(undefined), ANSWER_MS);
+    call.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
 describe('a bus in a browser', () => {
   let site: ServedSite;
   let profile: TemporaryFolder;
@@ -117,14 +127,22 @@ describe('a bus in a browser', () => {
         "new Promise((resolve) => (indexedDB.open('mark').onsuccess = ({ target }) => resolve(target.result.close())))",
       );
       await until(async () => {
-        await control.send('Storage.clearDataForOrigin', {
-          origin: site.origin,
-          storageTypes: 'file_systems,indexeddb',
-        });
-        const names = await page.evaluate(
-          'indexedDB.databases().then((all) => all.map(({ name }) => name))',
+        await unlessUnanswered(
+          control.send('Storage.clearDataForOrigin', {
+            origin: site.origin,
+            storageTypes: 'file_systems,indexeddb',
+          }),
         );
-        return !(names as readonly string[]).includes('mark');
+        let names: readonly string[] | undefined;
+        await until(async () => {
+          names = await unlessUnanswered(
+            page.evaluate<string[]>(
+              'indexedDB.databases().then((all) => all.map(({ name }) => name))',
+            ),
+          );
+          return names !== undefined;
+        });
+        return !names!.includes('mark');
       });
     };
 
