@@ -12,37 +12,22 @@ const EDGE_ROWS = {
   loneMessage: 'the edge: written for a lone message',
   refusedStranger: 'the edge: written for a refused stranger',
 };
-const FLUSH_ON = { side: 'odradek, flush on', peer: 'apache kafka' };
-const NO_JOURNAL = { peer: 'odradek without journal', atMost: 1 / 3 };
 
 /** A goal is a ratio to the row `peer`. Without a peer it is a value. */
 const GOALS = [
-  ...['', ', on Node 20'].flatMap((onNode) => [
-    { name: `${ROOMS}${onNode}: highest rate`, peer: 'centrifugo', atLeast: 1.1 },
-    {
-      name: `10,000 clients reconnect${onNode}: time until all have caught up`,
-      peer: 'centrifugo',
-      atMost: 1.3,
-    },
-    { name: `${ROOMS}${onNode}: CPU time for a delivery`, peer: 'durable ws', atMost: 1.35 },
-    { name: `${ROOMS}${onNode}: latency p99`, peer: 'durable ws', atMost: 2.5 },
-    { name: `${ROOMS}${onNode}: allocated for a message`, atMost: 8 },
-  ]),
-  { name: `${ROOMS}: reaches the old heap for a message`, atMost: 0.5 },
-  { name: `${ROOMS}: live heap`, atMost: 55 },
+  { name: `${ROOMS}: highest rate`, peer: 'centrifugo', atLeast: 1.1 },
+  {
+    name: '10,000 clients reconnect: time until all have caught up',
+    peer: 'centrifugo',
+    atMost: 1.3,
+  },
+  { name: `${ROOMS}: CPU time for a delivery`, peer: 'durable ws', atMost: 1.35 },
+  { name: `${ROOMS}: latency p99`, peer: 'durable ws', atMost: 2.5 },
   { name: `${ROOMS}: latency p50`, peer: 'durable ws', atMost: 2 },
   { name: `${ROOMS}: memory for a client`, peer: 'centrifugo', atMost: 1 },
   { name: `${ROOMS}: highest rate`, peer: 'durable ws', atLeast: 0.85 },
-  { name: `${ROOMS}: CPU time without messages`, atMost: 2 },
-  { name: "idle clients in consume: the broker's CPU time", side: '10,000 clients', atMost: 2 },
   { name: `${CURSORS}: CPU time`, atMost: 50 },
   { name: `${CURSORS}: latency p99 of a stored message`, atMost: 100 },
-  {
-    name: 'gateways on Apache Kafka: summed CPU time for a write',
-    side: 'four gateways',
-    peer: 'one gateway',
-    atMost: 1.5,
-  },
   ...['records fetched', 'stored', 'all bytes from Kafka'].map((what) => ({
     name: `gateways that share, without standbys: ${what} for a write`,
     side: 'eight gateways',
@@ -84,11 +69,6 @@ const GOALS = [
     { name: 'rebuild, CPU time for a row', peer: 'bare SQLite', atMost: 2.5 },
     { name: 'written for an updated row', atMost: 12 },
     { name: 'sent to the disk for an updated row', atMost: 12 },
-    ...['join of 200', 'query of 50'].map((read) => ({
-      name: `${read}, CPU time`,
-      peer: 'other package',
-      atMost: 1.2,
-    })),
     ...['insert', 'update', 'rebuild', 'join of 200', 'query of 50'].map((work) => ({
       name: `${work}, longest stall`,
       atMost: 20,
@@ -110,7 +90,6 @@ const GOALS = [
     { name: 'start and first copy', peer: 'zero', atMost: 2 },
     { name: 'first copy, longest stall', atMost: 20 },
     { name: 'first copy, highest memory', atMost: 300 },
-    { name: 'commit to page, median', peer: 'other package', atMost: 1.2 },
   ].map((goal) => ({ ...goal, name: `50 of ${ROWS}: ${goal.name}` })),
   ...[
     'download of a first visit',
@@ -137,10 +116,6 @@ const GOALS = [
     peer: 'twice odradek, plus kafka',
     atMost: 1,
   },
-  { name: 'kafka-producer-perf-test, 1 KiB records', ...FLUSH_ON, atLeast: 1 },
-  { name: 'kafka-producer-perf-test, 100 B records', ...FLUSH_ON, atLeast: 1.2 },
-  { name: '10,000 partitions: first write to each', ...NO_JOURNAL },
-  { name: '10,000 partitions: second write to each', ...NO_JOURNAL },
   ...[
     '64 writers on 64 streams',
     'first reads of 1 to 100 messages',

@@ -206,6 +206,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   - The *first copy* includes \`syncTable\`. Its *stall* is a delay of the server's event loop, and its *memory* is the highest resident
     size. \`--beside TARBALL\` adds that package of Odradek as \`other package\`.
   - A *visit* or a *reload* lasts from the navigation until the DOM has the right rows. Each first visit has a new profile.
+    A round begins with a new database, and gives the median of three visits.
   - The *download* is what the WebSocket receives until a second after the page has loaded. The *heap* is read after a full
     collection, and includes buffers. The *scripts* are all that the page has loaded. Only Odradek's page has a mutation.
     [A profile](../internals/package.md#what-a-page-with-queries-downloads) shows what its script and its heap consist of.

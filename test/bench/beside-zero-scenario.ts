@@ -8,6 +8,7 @@ import type { Task } from './beside-zero/servers.ts';
 import { compare, inOwnFolder, type Context, type Measurement } from './measurement.ts';
 import { installWithNpm } from './peer-install.ts';
 import type { Samples } from './query-load.ts';
+import { median } from './statistics.ts';
 
 const ZERO = '@rocicorp/zero@1.11.3';
 const ROWS = Number(process.env['BENCH_POSTGRES_ROWS'] ?? 1_000_000);
@@ -50,18 +51,21 @@ async function compareSides(
 ): Promise<Measurement[]> {
   const sides = [...ours];
   if (context.peers.has('zero')) sides.unshift('zero');
-  const all: { side: string; results: Samples }[] = [];
-  for (const side of sides)
-    all.push({
-      side,
-      results: await inOwnFolder(context, async (own) => measure(own, side, data)),
-    });
-  return Object.entries(all.at(-1)!.results).flatMap(([title, { unit, samples }]) =>
+  const all = sides.map((side) => ({ side, rounds: [] as Samples[] }));
+  for (let round = 0; round < context.rounds; round++)
+    for (const { side, rounds } of all)
+      rounds.push(await inOwnFolder(context, async (own) => measure(own, side, data)));
+  return Object.entries(all.at(-1)!.rounds[0]!).flatMap(([title, { unit }]) =>
     compare(
       `${name}: ${title}`,
       unit,
-      all.flatMap(({ side, results }) => (title in results ? { side, ...results[title]! } : [])),
-    ).map((it) => ({ ...it, rounds: samples.length })),
+      all
+        .filter(({ rounds }) => title in rounds[0]!)
+        .map(({ side, rounds }) => ({
+          side,
+          samples: rounds.map((results) => median(results[title]!.samples)),
+        })),
+    ),
   );
 }
 
@@ -80,13 +84,13 @@ function installed(context: Context, side: Side): string {
 
 /** Zero listens on all interfaces. So each side runs in a network namespace that has only loopback. */
 function measure(context: Context, side: Side, data: Data): Samples {
-  const { root, tools, folder, rounds, progress } = context;
+  const { root, tools, folder, progress } = context;
   const apps = join(installed(context, side), 'apps');
   cpSync(join(root, 'test/bench/beside-zero/apps'), apps, { recursive: true });
   writeFileSync(join(apps, 'package.json'), '{ "type": "module" }\n');
   progress(`   ${side}`);
   const product = side === 'zero' ? side : 'odradek';
-  const task: Task = { ...data, side: product, apps, folder, visits: VISITS_PER_ROUND * rounds };
+  const task: Task = { ...data, side: product, apps, folder, visits: VISITS_PER_ROUND };
   const program = data.hasRelations ? 'related-load.mjs' : 'query-load.mjs';
   const args = [
     ...(process.getuid!() === 0 ? [] : ['--map-current-user', '--keep-caps']),
