@@ -107,7 +107,7 @@ const withCommentsAbove = (text) =>
 /** Restores names that the bundler has changed: `Name$1`, `_$module.Name`, and the default parameter of Uint8Array. */
 const plain = (text) =>
   text
-    .replaceAll(/\b(\w+)\$\d+\b/g, '$1')
+    .replaceAll(/\b(\w+)(?:\$\d+)+\b/g, '$1')
     .replaceAll(/\b_\$\w+\./g, '')
     .replaceAll('Uint8Array<ArrayBufferLike>', 'Uint8Array');
 

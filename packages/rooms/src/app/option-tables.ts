@@ -3,7 +3,8 @@
  * `defineApp` checks the values of the kind `any` itself, with messages that give an example.
  */
 import type { OptionTable } from '@odradek/ports/options';
-import type { AppOptions, Handler, Params, RoomRules, StreamRules, Topics, User } from './rules.ts';
+import type { Handler } from './handler-api.ts';
+import type { AppOptions, Params, RoomRules, StreamRules, Topics, User } from './rules.ts';
 
 export const APP_OPTIONS: OptionTable<AppOptions<User, Topics, string>> = {
   name: 'any',

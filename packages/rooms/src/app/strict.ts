@@ -81,6 +81,14 @@ export type { PublicUser } from '../wire/messages.ts';
 export type { LimitOptions, Limits, Rates } from './limits.ts';
 export { refuse } from './rules.ts';
 export type {
+  ChangeHandler,
+  HandledChange,
+  HandledErasure,
+  HandledWrite,
+  Handler,
+  HandlerContext,
+} from './handler-api.ts';
+export type {
   ActorEvent,
   ActorKind,
   AnyTopic,
@@ -89,12 +97,6 @@ export type {
   AppRequest,
   Attaching,
   Edit,
-  ChangeHandler,
-  HandledChange,
-  HandledErasure,
-  HandledWrite,
-  Handler,
-  HandlerContext,
   Login,
   NewStream,
   OptionalFieldOf,

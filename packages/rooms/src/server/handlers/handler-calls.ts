@@ -7,7 +7,7 @@ import type {
   HandledErasure,
   HandledWrite,
   HandlerContext,
-} from '../../app/rules.ts';
+} from '../../app/handler-api.ts';
 import { headerText } from '../../records/changes.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';

@@ -1,6 +1,6 @@
 /** Starts and stops the handlers of an app. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
-import type { HandlerContext } from '../../app/rules.ts';
+import type { HandlerContext } from '../../app/handler-api.ts';
 import type { HandlerFailures } from './api.ts';
 import type { Services } from '../services.ts';
 import { Turns } from '../users/turns.ts';

@@ -1,5 +1,5 @@
 /** Keeps a call that has run out of time from using rooms, where it would undo the work of the calls after it. */
-import type { HandlerContext } from '../../app/rules.ts';
+import type { HandlerContext } from '../../app/handler-api.ts';
 
 type Rooms = HandlerContext['room'];
 
