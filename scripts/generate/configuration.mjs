@@ -24,7 +24,8 @@ Another exception is an environment variable that begins with \`KAFKA_\` but not
 \`KAFKA_CFG_\`, because it may be meant for another program. In such a variable, an unknown key is ignored, and an
 unsupported key causes only a warning.
 
-Later sources override earlier ones:
+\`startBroker\` and \`startGateway\` take these keys in their option \`config\`, and read none from the environment. The command
+\`odradek\` has three sources, of which later ones override earlier ones:
 
 1. a \`.properties\` file: \`--config FILE\`
 2. the environment: \`ODRADEK_LOG_RETENTION_MS\` sets \`log.retention.ms\`. The variable for \`odradek.foo\` is

@@ -24,12 +24,29 @@ function holds(path: string, text: string): boolean {
   return [bytes, ...unpacked].some((part) => part.includes(text));
 }
 
+const filesIn = (folder: string): string[] =>
+  readdirSync(folder, { recursive: true, withFileTypes: true }).flatMap((it) =>
+    it.isFile() ? join(it.parentPath, it.name) : [],
+  );
+
+it('no file has erased text after a stop that directly follows the erasure', async () => {
+  await using folder = await temporaryFolder();
+  const logger = quietLogger('the broker');
+  const broker = await startBroker({ app, port: 0, dataDir: folder.path, logger });
+  for (const to of [cards, notes]) {
+    await broker.room('gone').publish(to, { key: 'a', value: 'private of a room' });
+    await broker.room('kept').publish(to, { key: 'b', value: 'private of bob', author: 'bob' });
+  }
+  await broker.room('gone').delete();
+  await broker.eraseAuthor('bob');
+  await broker.stop();
+  expect(filesIn(folder.path).filter((path) => holds(path, 'private'))).toEqual([]);
+});
+
 it('no file has a deleted room, an erased author or an erased event', async () => {
   await using folder = await temporaryFolder();
   const filesWith = (text: string, names = /./): string[] =>
-    readdirSync(folder.path, { recursive: true, withFileTypes: true })
-      .flatMap((it) => (it.isFile() ? join(it.parentPath, it.name) : []))
-      .filter((path) => names.test(path) && holds(path, text));
+    filesIn(folder.path).filter((path) => names.test(path) && holds(path, text));
   const inStore = (text: string): string[] => filesWith(text, /\.sqlite/);
   const options = { app, port: 0, dataDir: folder.path, logger: quietLogger('the broker') };
   {

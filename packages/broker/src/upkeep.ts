@@ -1,9 +1,10 @@
 /**
  * The periodic work of a standalone broker, for a host that stops the broker while nothing happens. Such a broker never
- * runs for long enough to reach its timers (lifecycle/housekeeping.ts).
+ * runs for long enough to reach its timers (lifecycle/housekeeping.ts). Other hosts only finish the erasures before a stop.
  */
-import { keepUp, type UpkeepBudget } from '@odradek/log/upkeep';
+import { finishErasure, keepUp, type UpkeepBudget } from '@odradek/log/upkeep';
 import type { Broker } from './broker.ts';
+import { within } from './lifecycle/shutdown.ts';
 import type { AllServices } from './parts/services.ts';
 import type { BrokerServices } from './services.ts';
 
@@ -29,6 +30,8 @@ const REWRITTEN_BYTES_MAX = 128 * 1024 * 1024;
 /** How often, and how long, a run waits for a coordinator. */
 const PAUSES_MAX = 1000;
 const PAUSE_MS = 5;
+/** Well below the 10 s after which Docker kills a process that it has asked to stop. */
+const ERASURES_AT_STOP_MS = 5_000;
 
 const servicesOfBrokers = new WeakMap<Broker, Services>();
 
@@ -41,6 +44,31 @@ export async function runUpkeep(broker: Broker): Promise<UpkeepOutcome> {
   const transactionsDueMs = await runCoordinators(services);
   const dueMs = Math.min(transactionsDueMs, await keepLogsUp(services));
   return { nextDueAtMs: dueMs < Infinity ? dueMs : undefined, hasSessions: hasSessions(services) };
+}
+
+/**
+ * A log erases records a moment after their mark. Before a stop, this runs the erasures that still wait, because the
+ * data folder may never be opened again. It warns of the logs that it has not finished, and never rejects.
+ */
+export async function finishErasures(broker: Broker): Promise<void> {
+  if (!broker.isReady) return;
+  const { replicas, clock, logger } = servicesOf(broker);
+  const unfinished = new Set<string>();
+  const passes = [...replicas.all()].map(async ({ topic, partition, log }) => {
+    if (log?.config.erases !== true) return;
+    const name = `${topic}-${partition}`;
+    unfinished.add(name);
+    try {
+      if (await finishErasure(log)) unfinished.delete(name);
+    } catch (error) {
+      logger.error(`an erasure in ${name} failed`, { error });
+    }
+  });
+  await within(Promise.all(passes), ERASURES_AT_STOP_MS, clock);
+  if (unfinished.size > 0)
+    logger.warn('erased records may stay in the files of these logs until the broker runs again', {
+      logs: [...unfinished],
+    });
 }
 
 function servicesOf(broker: Broker): Services {

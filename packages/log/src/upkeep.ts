@@ -40,6 +40,19 @@ export async function keepUp(log: PartitionLog, budget: UpkeepBudget): Promise<n
   );
 }
 
+/** Lets the marks below the present high watermark have their effect. Resolves with false if that was interrupted. */
+export async function finishErasure(log: PartitionLog): Promise<boolean> {
+  if (log.config.erases !== true) return true;
+  const state = PartitionLog.stateOf(log);
+  const end = state.highWatermark;
+  while (state.erasedOffset < end) {
+    const { erasedOffset } = state;
+    await log.erase();
+    if (state.erasedOffset <= erasedOffset) return false;
+  }
+  return true;
+}
+
 /** Returns false if work is left for lack of budget. */
 async function eraseAll(
   log: PartitionLog,

@@ -5,6 +5,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
+import { finishErasures } from '@odradek/broker/upkeep';
 import type { Dial } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';
 import { restoreTimeOf } from '@odradek/storage/node';
@@ -173,6 +174,7 @@ const running = (
     if (amqp !== undefined) await amqp.close();
     // ZooKeeper's clients move to other brokers while this one hands over its partitions.
     if (zookeeper !== undefined) await zookeeper.close();
+    await finishErasures(broker);
     await broker.stop();
     await stopped;
   };

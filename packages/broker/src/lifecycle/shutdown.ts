@@ -91,7 +91,7 @@ export const abandon = async (broker: BrokerState): Promise<void> => {
 };
 
 /** Resolves with the promise, and after `timeMs` at the latest. */
-const within = (promise: Promise<unknown>, timeMs: number, clock: Clock): Promise<void> =>
+export const within = (promise: Promise<unknown>, timeMs: number, clock: Clock): Promise<void> =>
   new Promise((resolve) => {
     const timer = clock.setTimeout(resolve, timeMs);
     const end = (): void => {
