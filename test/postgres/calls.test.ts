@@ -411,6 +411,12 @@ describe('connections', () => {
   });
 });
 
+it('tells the bridge which write a call follows', async () => {
+  await call(sending(add(1)), { sequence: 9_007, follows: 9_005 });
+  const { rows } = await pool.query('select call from odradek.changes');
+  expect(rows).toEqual([{ call: { writer: 'w', sequence: 9_007, follows: 9_005 } }]);
+});
+
 it('lets a repeated call wait until its own log has passed its end', async () => {
   const before = commits;
   const again = () => call((tx) => tx.query(add(1)).then(() => "it's"), { sequence: 0 });

@@ -1,11 +1,11 @@
 /** The statements around a mutation's function. Its verdict commits with its changes, so a repeated call finds that. */
-import type { AcceptedCall, OutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
+import type { AcceptedCall, GuardedOutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { cursorsOfTopic } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import type { Isolation } from './options.ts';
 
-type Call = OutsideCall<unknown>;
+type Call = GuardedOutsideCall<unknown>;
 export type Answer = Awaited<ReturnType<OutsideFunction<unknown>>>;
 export type Refused = Extract<Answer, { reason: string }>;
 export type Verdict = Refused | { readonly result: string | undefined };
@@ -88,7 +88,7 @@ export async function commitCall(
   opened: Opened,
   verdict: Verdict,
 ): Promise<void> {
-  const { user, room, topic, writer, sequence } = call;
+  const { user, room, topic, writer, sequence, follows } = call;
   // An update would read the index, and under serializable conflict with every other call.
   const store = (change: string): string => `
     insert into odradek.calls (id, verdict, change)
@@ -102,7 +102,7 @@ export async function commitCall(
          with added as (
            insert into odradek.changes (room, topic, author, call) values (
              ${literal(room)}, ${literal(topic)}, nullif(${literal(user.id)}, ''),
-             ${literal(JSON.stringify({ writer, sequence, result: verdict.result }))}
+             ${literal(JSON.stringify({ writer, sequence, follows, result: verdict.result }))}
            ) returning id
          ) ${store('(table added)')}`;
   await sql.query(`${end}; close odradek_guard; commit`);

@@ -40,6 +40,8 @@ export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
    * previous run first. A server of an earlier version of this package does not pass it.
    */
   guarded?<T extends object>(run: MutationRun<T>): Promise<T | DraftRefused>;
+  /** The sequence of the writer's last write that the log has in this room and topic. The bridge needs it after a restore. */
+  readonly follows?: number | undefined;
   /** Set if a user calls, and the app has a `childOf`. */
   readonly orphans?: OrphanCheck | undefined;
 }

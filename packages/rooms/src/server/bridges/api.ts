@@ -27,6 +27,8 @@ export interface OutsideChange {
     readonly writer: string;
     readonly sequence: number;
     readonly result: string | undefined;
+    /** As in `GuardedOutsideCall`. */
+    readonly follows?: number | undefined;
   };
 }
 

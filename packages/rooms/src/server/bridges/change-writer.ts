@@ -7,6 +7,7 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { AdoptionGuard } from './adoption-guard.ts';
 import type { OutsideChange, WriteResult } from './api.ts';
+import { withoutOvertaking } from './call-order.ts';
 import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
 import { isNewEvent } from './validate-change.ts';
 import { Turns } from '../users/turns.ts';
@@ -86,6 +87,7 @@ export class ChangeWriter {
               ? { ...it, key: it.key + eventKeyOf(tableOfKey(it.key), at) }
               : it,
           );
+        rest = await withoutOvertaking(partition, room, rest);
         if (guard !== undefined) {
           refused = await guard.refusedAmong(rest);
           rest = rest.map((it) => (refused.has(it) ? { ...it, isVoid: true } : it));

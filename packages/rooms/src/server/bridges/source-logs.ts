@@ -232,8 +232,13 @@ function declaredFields(change: OutsideChange): OutsideChange {
   return {
     ...{ position, transaction, key, value, version, author, isOfTable, hasMore },
     ...(change.isVoid && { isVoid: true }),
-    ...(call && { call: { writer: call.writer, sequence: call.sequence, result: call.result } }),
+    ...(call && { call: declaredFieldsOfCall(call) }),
   };
+}
+
+function declaredFieldsOfCall(call: NonNullable<OutsideChange['call']>): OutsideChange['call'] {
+  const { writer, sequence, result, follows } = call;
+  return { writer, sequence, result, follows };
 }
 
 /** Whole rooms, until they have `count` rows. */

@@ -210,10 +210,14 @@ export class CallRunner {
   async #decideOutside(calling: Calling): Promise<CallVerdict> {
     const { app, warnings } = this.#services;
     const { name } = this.mutation;
-    const { room, author } = calling;
+    const { room, author, writer, sequence } = calling;
     const refusal =
       app.hasFiles && author !== null ? await this.#whyArgumentsRefused(calling) : undefined;
-    const answer = await this.#ask(calling, (args) => this.#runOutside(calling, args, refusal));
+    const last = await this.#partition.ask(({ writes }) => writes.last(room, writer.key));
+    const follows = last >= 0 && last < sequence ? last : undefined;
+    const answer = await this.#ask(calling, (args) =>
+      this.#runOutside(calling, { args, follows }, refusal),
+    );
     if ('reason' in answer) return this.#refusal(room, answer);
     if (answer.relayed !== undefined) {
       // Unless the log has lost the call, this ends it.
@@ -234,14 +238,14 @@ export class CallRunner {
    */
   async #runOutside(
     { room, user, writer, sequence, author, allowance }: Calling,
-    args: unknown,
+    { args, follows }: Pick<GuardedOutsideCall<unknown>, 'args' | 'follows'>,
     refusal: Refused | undefined,
   ): ReturnType<OutsideFunction<unknown>> {
     const { app, clock, warnings, ruleCalls, refusalGuard } = this.#services;
     const { topic, runOutside, name } = this.mutation;
     try {
       const call: GuardedOutsideCall<unknown> = {
-        ...{ user, room, topic: topic.name, writer: writer.id, sequence, args, clock },
+        ...{ user, room, topic: topic.name, writer: writer.id, sequence, follows, args, clock },
         params: app.rulesOf(room)?.params ?? {},
         timeoutMs: app.limits.ruleTimeoutMs,
         givenUpFor: this.#givenUpFor,

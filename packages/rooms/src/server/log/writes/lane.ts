@@ -141,6 +141,8 @@ export class Lane {
     if (this.#firstUndecided !== undefined && (partition.changes.isClosed || !partition.isCurrent))
       return this.#goOnAfter(this.#whenCurrent());
     while (this.#firstUndecided !== undefined) {
+      // A bridge would append its record beside this lane, and could overtake the earlier writes. The end of each wakes the lane.
+      if (this.#firstUndecided.scope === 'outside' && this.#firstUndecided !== this.first) break;
       if (!budget.take(1, onBudget)) {
         this.#state = 'idle';
         return this.wake();
