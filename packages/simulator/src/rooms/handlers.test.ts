@@ -84,7 +84,7 @@ describe('a handler', () => {
   it.each(['unread', 'unfinished'])(
     'reports %s writes that retention has removed',
     async (kind) => {
-      const { world, calls, write, deploy, recording, values } = await start(
+      const { world, server, calls, write, deploy, recording, values } = await start(
         {
           handle: ({ value }) =>
             value === 'lost' ? Promise.reject(new Error('no mail')) : undefined,
@@ -104,8 +104,40 @@ describe('a handler', () => {
       await world.until(() => values().includes('next'));
       const logged = JSON.stringify(world.trace.lastLines(world.servers[0]!.machine, 200));
       expect(logged).toContain('a handler has missed records');
+      const failures = server().failures('mail');
+      const [failure, ...others] = await world.result(failures.list());
+      expect([failure, others]).toMatchObject([
+        { room: '', error: expect.stringContaining('retention has removed') },
+        [],
+      ]);
+      await expect(world.result(failures.retry(failure!.id))).rejects.toThrow('discard it');
+      expect(await world.result(failures.discard(failure!.id))).toBe(true);
     },
   );
+
+  it('reports no loss to a new handler that begins with what retention has left', async () => {
+    const { world, server, write, deploy, recording, values } = await start({}, { servers: 1 });
+    await write('a', 'expired');
+    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+    await world.result(
+      admin.deleteRecords(await world.result(admin.listOffsets('notes', 'latest'))),
+    );
+    const handlers = {
+      sms: { topic: 'notes', handle() {}, ...recording, from: 'earliest' as const },
+    };
+    await deploy(
+      0,
+      defineApp({
+        topics: [notes],
+        authenticate: () => undefined,
+        rooms: { ':name': { read: () => true } },
+        handlers,
+      }),
+    );
+    await write('a', 'next');
+    await world.until(() => values().includes('next'));
+    expect(await world.result(server().failures('sms').list())).toEqual([]);
+  });
 
   it('repeats a failing write while other rooms go on, and then sets it aside', async () => {
     let isBroken = true;

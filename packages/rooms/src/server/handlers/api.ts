@@ -4,6 +4,7 @@
 export interface FailedWrite {
   /** The `id` that the handler has got. */
   readonly id: string;
+  /** Empty if the entry stands for the writes that retention has removed before the handler got them. */
   readonly room: string;
   /** The message of the last error. */
   readonly error: string;

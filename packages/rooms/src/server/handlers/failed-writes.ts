@@ -24,6 +24,8 @@ import { sharingRuns } from '../waiting.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
+/** Nobody knows the rooms of records that retention has removed. */
+const NO_ROOM = '';
 
 export class FailedWrites implements HandlerFailures {
   /** It follows the state topic, with a small delay. */
@@ -87,6 +89,18 @@ export class FailedWrites implements HandlerFailures {
     await requestErasure(cluster, logs.state.partition.client.topic);
   }
 
+  /** Each partition has at most one such entry, which keeps the first loss. So it needs no place in a full list. */
+  addMissed({ client }: FollowedPartition, offset: number, error: string): Promise<void> {
+    const { logs, clock } = this.#services;
+    const { topic, partition } = client;
+    const id = `${topic}/${partition}/expired`;
+    const stored: StoredFailure = {
+      ...{ id, room: NO_ROOM, offset, topic, key: null, authors: [], error },
+      failedMs: Math.floor(clock.wallTimeMs()),
+    };
+    return logs.changeState(this.#room, id, (text) => (text ? undefined : JSON.stringify(stored)));
+  }
+
   async list(): Promise<FailedWrite[]> {
     return (await this.#read((state) => readRows(state, this.#room)))
       .map(({ value }) => parseFailure(value!))
@@ -97,7 +111,9 @@ export class FailedWrites implements HandlerFailures {
   async retry(id: string): Promise<boolean> {
     const row = await this.#read((state) => state.row(this.#room, id));
     if (row === undefined) return false;
-    await this.#deliver(parseFailure(row.value!));
+    const stored = parseFailure(row.value!);
+    if (stored.room === NO_ROOM) throw notInLog(id);
+    await this.#deliver(stored);
     await this.#remove(id);
     return true;
   }
@@ -120,7 +136,8 @@ export class FailedWrites implements HandlerFailures {
   async discard(id: string): Promise<boolean> {
     const row = await this.#read((state) => state.row(this.#room, id));
     if (row === undefined) return false;
-    await this.#losePrevious?.(parseFailure(row.value!));
+    const stored = parseFailure(row.value!);
+    if (stored.room !== NO_ROOM) await this.#losePrevious?.(stored);
     await this.#remove(id);
     return true;
   }
@@ -174,5 +191,8 @@ export async function recordOf(
     const row = key ? await partition.row(room, key, true) : undefined;
     if (row !== undefined) return row;
   }
-  throw new RangeError(`the log does not have the write ${id} any more: discard it`);
+  throw notInLog(id);
 }
+
+const notInLog = (id: string): RangeError =>
+  new RangeError(`the log does not have the write ${id} any more: discard it`);

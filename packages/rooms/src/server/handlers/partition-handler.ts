@@ -8,7 +8,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 import { Gaps } from './gaps.ts';
-import { warnOfMissed } from './missed-records.ts';
+import { reportMissed } from './missed-records.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
 import {
@@ -256,7 +256,7 @@ export class PartitionHandler {
     const missed = claimed.open.find(
       (at) => at < partition.logStart && !resumed.some(({ offset }) => offset === at),
     );
-    if (missed !== undefined) warnOfMissed(services, calls.handler.name, partition, missed);
+    if (missed !== undefined) await reportMissed(this.parts, partition, missed);
     const unlisten = this.#row.listen('requests', () => {
       if ((stored?.parked?.version ?? 0) > calls.version) isOffered = true;
     });
@@ -272,7 +272,7 @@ export class PartitionHandler {
           if (ahead.records.length === 0) {
             const read = await readOnward(partition, next);
             gaps.noteRead(next, read);
-            if (read.isExpired) warnOfMissed(services, calls.handler.name, partition, next);
+            if (read.isExpired) await reportMissed(this.parts, partition, next);
             for (const { room } of read.records.filter(isErasure)) writes.unpark(room);
             ahead = { records: read.records.filter(isWanted).toReversed(), next: read.next };
           }

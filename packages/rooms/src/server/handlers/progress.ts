@@ -56,10 +56,10 @@ export function newShelf(topic: string, random: Random, isWhole: boolean): Shelf
 
 export function firstProgress(
   { from, previous, topic }: CheckedHandler,
-  { topicId, nextOffset }: LogEnds,
+  { topicId, logStart, nextOffset }: LogEnds,
   random: Random,
 ): Omit<Progress, 'revision'> {
-  const next = from === 'earliest' ? 0 : nextOffset;
+  const next = from === 'earliest' ? logStart : nextOffset;
   const shelf = previous ? newShelf(storingTopicOf(topic).name, random, true) : undefined;
   return { topicId, next, open: [], start: next, shelf };
 }
