@@ -11,6 +11,11 @@ const app = defineApp({
   limits: { user: { recordsPerSecond: 1000 } },
   topics: [
     topic('bids', { version: 2, migrate: { 2: (euros: number) => euros * 100 } }),
+    topic('sums', {
+      partitions: 1,
+      version: 2,
+      migrate: { 2: (euros: number) => Number(BigInt(euros) * 100n) },
+    }),
     topic('notes'),
     topic('texts', { value: 'string' }),
     topic('rows', { keep: 'latest' }),
@@ -62,6 +67,20 @@ describe('a stream of JSON', () => {
     expect((await get('bids/team/1?version=0')).status).toBe(400);
     await send('PUT', 'bids/job/1?version=2', '900');
     expect(await (await get('bids/job/1')).text()).toBe('[900]');
+  });
+
+  it('tells each kind of reader how many messages it has left out', async () => {
+    await using bus = await broker.connect();
+    await bus.send(topic('sums'), { key: 'team/unfit', value: 1.5 });
+    const poll = await get('sums/team/unfit?offset=-1&live=long-poll');
+    expect([poll.status, poll.headers.get('odradek-left-out')]).toEqual([204, '1']);
+    await bus.send(topic('sums'), { key: 'team/unfit', value: 2 });
+    const read = await get('sums/team/unfit');
+    expect([await read.text(), read.headers.get('odradek-left-out')]).toEqual(['[200]', '1']);
+    const events = (await get('sums/team/unfit?offset=-1&live=sse')).body!.getReader();
+    expect(new TextDecoder().decode((await events.read()).value)).toContain('"odradekLeftOut":1');
+    await events.cancel();
+    expect((await get('sums/team/unfit?version=1')).headers.has('odradek-left-out')).toBe(false);
   });
 
   it.each([

@@ -11,7 +11,7 @@ const GIVEN_PART_BYTES = 256 * 1024;
 export const STALL_TIMEOUT_MS = 60_000;
 
 const EXPOSED =
-  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, odradek-version, etag, location, retry-after, tus-resumable, tus-version, upload-offset, upload-length, accept-ranges, content-range, content-disposition';
+  'stream-next-offset, stream-cursor, stream-up-to-date, stream-closed, stream-ttl, stream-expires-at, stream-sse-data-encoding, producer-epoch, producer-seq, producer-expected-seq, producer-received-seq, odradek-version, odradek-left-out, etag, location, retry-after, tus-resumable, tus-version, upload-offset, upload-length, accept-ranges, content-range, content-disposition';
 
 const encoder = /* @__PURE__ */ new TextEncoder();
 

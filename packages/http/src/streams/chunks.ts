@@ -11,6 +11,7 @@ export async function sendChunk(reading: Reading, { offset, live }: ReadQuery): 
   const chunk = await reading.read(offset, live === undefined ? 0 : reading.host.longPollMs);
   const { body, count, next, isUpToDate, info } = chunk;
   const headers: Record<string, string> = { 'stream-next-offset': next, ...reading.versionHeader };
+  if (chunk.leftOut) headers['odradek-left-out'] = String(chunk.leftOut);
   if (isUpToDate) headers['stream-up-to-date'] = 'true';
   if (isAtEnd(chunk)) headers['stream-closed'] = 'true';
   else if (live !== undefined) headers['stream-cursor'] = reading.cursor;

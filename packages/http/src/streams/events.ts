@@ -62,11 +62,12 @@ async function* events(
 }
 
 function controlOf(reading: Reading, chunk: StreamChunk): string {
-  const { next, isUpToDate } = chunk;
+  const { next, isUpToDate, leftOut } = chunk;
   const control = {
     streamNextOffset: next,
     ...(isAtEnd(chunk) ? { streamClosed: true } : { streamCursor: reading.cursor }),
     ...(isUpToDate && { upToDate: true }),
+    ...(leftOut && { odradekLeftOut: leftOut }),
   };
   return `event: control\ndata:${JSON.stringify(control)}\nid:${isAtEnd(chunk) ? END_ID : next}\n\n`;
 }

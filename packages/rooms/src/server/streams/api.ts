@@ -87,6 +87,8 @@ export interface StreamChunk {
   /** The messages one after the other, or as an array of JSON. Other readers may get the same bytes. */
   readonly body: Uint8Array;
   readonly count: number;
+  /** The number of its records that are no JSON or cannot be migrated. A peer of an earlier release does not count them. */
+  readonly leftOut?: number;
   /** The offset of the next read. */
   readonly next: string;
   readonly isUpToDate: boolean;

@@ -8,6 +8,8 @@ export interface Chunk {
   /** The messages one after the other, or as an array of JSON. */
   readonly body: Uint8Array;
   readonly count: number;
+  /** As in `StreamChunk`. */
+  readonly leftOut: number;
   readonly next: StreamPosition;
 }
 

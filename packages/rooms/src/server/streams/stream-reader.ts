@@ -97,7 +97,8 @@ export class StreamReader {
 
   read(stream: FollowedStream, wanted: Wanted): Chunk | Promise<Chunk> {
     const { state, from, isJson, countMax } = wanted;
-    if (isSamePosition(from, state.tail)) return { body: bodyOf([], isJson), count: 0, next: from };
+    if (isSamePosition(from, state.tail))
+      return { body: bodyOf([], isJson), count: 0, leftOut: 0, next: from };
     const read = async (): Promise<Chunk> => {
       // Outside the turns, because an offset that never was takes a second.
       if (!(await this.has(stream, state, from))) throw gone();
@@ -129,6 +130,7 @@ export class StreamReader {
     const { state, from, isJson, countMax = CHUNK_MESSAGES_MAX } = wanted;
     const pieces: Uint8Array[] = [];
     let [next, left, count, bytes] = [from, countMax, 0, 0];
+    let leftOut = 0;
     for (const [depth, part] of partsOf(stream.room, state).entries()) {
       if (depth < from.depth) continue;
       const place = { topic: stream.topic, ...part };
@@ -139,7 +141,7 @@ export class StreamReader {
       if (after + 1 < logStart && after < part.until && !mayLose()) throw gone();
       for (let at = 0; at < offsets.length;) {
         if (left === 0 || bytes >= CHUNK_BYTES)
-          return { body: bodyOf(pieces, isJson), count, next };
+          return { body: bodyOf(pieces, isJson), count, leftOut, next };
         const some = offsets.slice(at, at + left);
         const read = await this.#parts.read({ ...place, offsets: some });
         if (read.records.length < read.count && !mayLose()) throw gone();
@@ -154,17 +156,20 @@ export class StreamReader {
         pieces.push(packed(messages, isJson));
         bytes += pieces.at(-1)!.length;
         count += messages.length;
+        if (messages.length < records.length)
+          leftOut +=
+            records.filter(({ value }) => isJson || value !== null).length - messages.length;
         const last = records.at(-1);
         if (last !== undefined) next = positionOf(depth, last);
         if (newer !== undefined) {
-          if (count === 0) throw this.#tooNew(stream, newer, depth);
-          return { body: bodyOf(pieces, isJson), count, next };
+          if (count + leftOut === 0) throw this.#tooNew(stream, newer, depth);
+          return { body: bodyOf(pieces, isJson), count, leftOut, next };
         }
         at += read.count;
         left -= read.count;
       }
     }
-    return { body: bodyOf(pieces, isJson), count, next: state.tail };
+    return { body: bodyOf(pieces, isJson), count, leftOut, next: state.tail };
   }
 
   #tooNew({ topic }: FollowedStream, record: PartRecord, depth: number): StreamError {

@@ -203,7 +203,7 @@ export class Visit implements StreamVisit {
         const isJson = isJsonType(info.contentType);
         if (!isSamePosition(from, state.tail))
           await reserve?.(Math.min(CHUNK_BYTES_USUAL_MAX, stream.appliedBytes - bytesAtTail));
-        const { body, count, next } = await parts.reader.read(stream, {
+        const { body, count, leftOut, next } = await parts.reader.read(stream, {
           state,
           from,
           isJson,
@@ -214,8 +214,8 @@ export class Visit implements StreamVisit {
         if (stream.state.deletedAt !== state.deletedAt || stream.state.note?.isDeleted) continue;
         const isUpToDate = isSamePosition(next, state.tail);
         const leftMs = endMs - clock.monotonicMs();
-        if (count > 0 || leftMs <= 0 || (isUpToDate && info.isClosed))
-          return { info, body, count, next: formatPosition(next), isUpToDate };
+        if (count + leftOut > 0 || leftMs <= 0 || (isUpToDate && info.isClosed))
+          return { info, body, count, leftOut, next: formatPosition(next), isUpToDate };
         from = next;
         if (!isUpToDate || stream.state !== state) continue;
         bytesAtTail = stream.appliedBytes;
