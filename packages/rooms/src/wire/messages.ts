@@ -122,6 +122,8 @@ export type FromPage =
       user?: string;
       token?: string;
       asksApp?: boolean;
+      /** The page takes `restarted`. Otherwise the server ends its connection instead. */
+      restarts?: boolean;
       early?: readonly EarlyMessage[];
     }
   /** Answers `renew`. */
@@ -162,7 +164,8 @@ export type FromPage =
   /**
    * Asks whether the log still has what it has accepted from this writer, newest first. Answered by `verified`, or by
    * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`. With `areCalls`, the writes
-   * were confirmed with `isOutside`, and their database is asked instead of the log.
+   * were confirmed with `isOutside`, and their database is asked instead of the log. It is false if the page knows which
+   * writes were confirmed so. If it is absent, `lost` also counts a call that its database has lost, and all later writes.
    */
   | {
       type: 'verify';
@@ -170,7 +173,7 @@ export type FromPage =
       room: string;
       topic: string;
       receipts: readonly Receipt[];
-      areCalls?: boolean;
+      areCalls?: boolean | undefined;
     }
   /**
    * Asks which of this writer's records, from the offset `from` on, have text that was taken back behind `after`. Answered

@@ -39,18 +39,22 @@ async function start() {
   front.onRefused((write) => refused.push(write));
   await page.lead();
   return {
-    ...{ world, database, page, front, room, refused, restart },
+    ...{ world, database, page, front, room, refused, restart, outside },
     comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
     /** Resolves with the sequence of the call. */
-    async commit(key: string, beforeRelay?: () => void): Promise<number> {
+    async commit(
+      key: string,
+      beforeRelay?: () => void,
+      make = (): unknown => room.mutate(add, key),
+    ): Promise<number> {
       call = undefined;
-      await world.result(room.mutate(add, key));
+      make();
       await world.until(() => call !== undefined);
-      const { writer, sequence } = call!;
+      const { writer, sequence, user } = call!;
       beforeRelay?.();
       const change = {
         ...{ position: ++position, transaction: key, key: null, value: null, version: 1 },
-        ...{ author: 'ann', isOfTable: false, hasMore: false },
+        ...{ author: user.id || null, isOfTable: false, hasMore: false },
         call: { writer, sequence, result: undefined },
       };
       await world.result(log.write(ROOM, 'cards', [change]));
@@ -88,6 +92,21 @@ it('a lost call is refused if its page has never heard that the log has it', asy
   await restart();
   await comeBack();
   expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'lost' }]);
+});
+
+it('server code that repeats a call runs it again only if the database has lost it', async () => {
+  const { world, database, outside, restart, commit } = await start();
+  const repeat = () =>
+    world.servers[1]!.server!.room(ROOM).mutate(outside, 'job', { idempotencyKey: 'job' });
+  const sequence = await commit('job', undefined, repeat);
+  await restart();
+  await world.result(repeat());
+  database.calls.delete(sequence);
+  await restart();
+  let repeated: Promise<unknown> | undefined;
+  await commit('job', undefined, () => (repeated = repeat()));
+  await world.result(repeated!);
+  expect(database.calls.has(sequence)).toBe(true);
 });
 
 it('a page asks again if the database cannot tell', async () => {

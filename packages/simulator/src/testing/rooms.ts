@@ -6,5 +6,5 @@ export { SeededRandom } from '../seeded-random.ts';
 export { clientIn, startClient } from '../workload/client-host.ts';
 export { backUp } from './backups.ts';
 export { ClientPage, watched } from './client-page.ts';
-export { startBoard } from './test-board.ts';
+export { add, boardApp, cards, startBoard } from './test-board.ts';
 export { WirePage } from './wire-page.ts';

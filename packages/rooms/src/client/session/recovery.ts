@@ -215,14 +215,14 @@ export class Recovery {
   /** Never settles if the connection ends meanwhile. */
   #ask(
     round: Round,
-    { room, topic }: KeptLane,
+    { room, topic, restartedMs }: KeptLane,
     receipts: readonly Receipt[],
-    areCalls?: true,
+    areCalls = restartedMs === undefined ? undefined : false,
   ): Promise<Verdict> {
     return new Promise((resolve, reject) => {
       if (round !== this.#round) return;
       this.#context.server.request(
-        { type: 'verify', room, topic, receipts, ...(areCalls && { areCalls }) },
+        { type: 'verify', room, topic, receipts, areCalls },
         (answer) => {
           if (answer.type === 'verified') resolve(answer);
           else if (answer.type !== 'failed') return;

@@ -221,7 +221,13 @@ export class ServerLink {
       if (attempt !== this.#attempt) return connection.destroy();
       this.#listen(attempt, connection);
       attempt.helloAtMs = this.#options.clock.monotonicMs();
-      const hello = { type: 'hello', version: PROTOCOL_VERSION, writer, token } as const;
+      const hello = {
+        type: 'hello',
+        version: PROTOCOL_VERSION,
+        writer,
+        token,
+        restarts: true,
+      } as const;
       if (this.#isIn('identifying')) this.#send({ ...hello, writer: newWriter(random) });
       else this.#sendWithGuesses({ ...hello, user: attempt.owner, early: [] });
     } catch (error) {

@@ -172,7 +172,10 @@ export interface KeptLane {
   readonly dropped?: Receipt | undefined;
   /** No write has text that a change up to here has taken back. */
   readonly reviewed?: Position | undefined;
-  /** The restart of a database after which the server was last asked about its calls. */
+  /**
+   * The restart of a database after which the server was last asked about its calls, or 0. It is absent if an
+   * earlier release has written the lane, whose calls then lack `isOutside`.
+   */
   readonly restartedMs?: number | undefined;
   readonly keptAtMs: number;
 }

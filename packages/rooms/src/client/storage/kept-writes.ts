@@ -16,6 +16,7 @@ const LANES_MAX = 1_000;
 /** So many writes expire in one transaction, which keeps new ones waiting. */
 const EXPIRED_MAX = 500;
 const EMPTY: KeptHead = { first: 0, next: 0, bytes: 0 };
+const NEW_LANE: Partial<KeptLane> = { restartedMs: 0 };
 
 export type Review = MessageOf<FromServer, 'reviewed'> & { readonly edited: readonly RoomRecord[] };
 
@@ -140,7 +141,7 @@ export class KeptWrites {
       changes.has(key) ? changes.get(key) : this.lanes.get(key);
     for (const { room, topic, receipt, keptAtMs } of added) {
       const key = laneKeyOf({ room, topic });
-      const { oldest = receipt, dropped, reviewed: last, restartedMs } = laneOf(key) ?? {};
+      const { oldest = receipt, dropped, reviewed: last, restartedMs } = laneOf(key) ?? NEW_LANE;
       // The answer to a write can come after a review has passed its removal.
       const reviewed = last && last.offset < receipt[1] ? last : undefined;
       changes.set(key, {

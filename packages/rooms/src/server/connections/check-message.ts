@@ -63,6 +63,7 @@ const FIELDS: {
     user: optional(name),
     token: optional(anyText),
     asksApp: optional(boolean),
+    restarts: optional(boolean),
     early: optional((value) => Array.isArray(value) && value.every(mayBeEarly)),
   },
   token: { token: anyText },

@@ -3,7 +3,8 @@ import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
 import { frameHead } from '../../wire/frames.ts';
 import { DENIED_MS, type FromPage, type FromServer, type MessageOf } from '../../wire/messages.ts';
-import { deletedMs, erasedMs, verify, type Claim } from '../log/history.ts';
+import { countDoubted } from '../log/bridged-calls.ts';
+import { deletedMs, erasedMs, verify, type Claim, type Verification } from '../log/history.ts';
 import { lostCalls, restartedMs } from '../log/lost-calls.ts';
 import { TakenBack } from '../log/taken-back.ts';
 import type { Writer } from '../log/writes/write.ts';
@@ -25,6 +26,8 @@ const RECEIPTS_PER_REQUEST = 10;
 export const RECEIPT_BYTES = 100;
 /** The same for the records that a review reads. */
 const RECORDS_PER_REQUEST = 100;
+/** For so long pages keep their writes, and the log keeps replaced rows. */
+const DOUBTED_MS = 7 * 86_400_000;
 
 type Check = MessageOf<FromPage, 'check' | 'verify'>;
 type Review = MessageOf<FromPage, 'review'>;
@@ -132,6 +135,22 @@ export class PageChecks {
     output.sendFrames(joined([frameHead(answer, body.length), body]));
   }
 
+  /** A page that does not know which of its writes are calls in a database resends those in doubt, as if the log had lost them. */
+  async #verify(claim: Claim, knowsCalls: boolean): Promise<Verification> {
+    const { services, allowance } = this.#page;
+    const logged = await verify(services.logs, claim);
+    const untilMs = await restartedMs(services, claim.topic);
+    const verification = { ...logged, restartedMs: untilMs };
+    const afterMs = Math.max(logged.voidUpToMs ?? -1, services.clock.wallTimeMs() - DOUBTED_MS);
+    if (knowsCalls || claim.isDenied || untilMs === undefined || untilMs <= afterMs)
+      return verification;
+    const doubted = await countDoubted(services, claim, {
+      ...{ writerId: this.#writer.id, untilMs, afterMs },
+      onRead: (records) => allowance.take('requestsPerSecond', records / RECORDS_PER_REQUEST),
+    });
+    return { ...verification, lost: Math.max(logged.lost, doubted) };
+  }
+
   async #lostCalls(claim: Claim): Promise<number[]> {
     const { services } = this.#page;
     const { room, topic, author, receipts } = claim;
@@ -164,13 +183,7 @@ export class PageChecks {
       };
       if (check.areCalls)
         return { type: 'verified', id, lost: 0, lostCalls: await this.#lostCalls(claim) };
-      const verification = await verify(services.logs, claim);
-      return {
-        type: 'verified',
-        id,
-        ...verification,
-        restartedMs: await restartedMs(services, topic),
-      };
+      return { type: 'verified', id, ...(await this.#verify(claim, check.areCalls === false)) };
     }
     if (!mayRead) return { type: 'checked', id, verdict: 'denied' };
     const { partition } = services.logs.of(topicIn(topic), room);

@@ -102,6 +102,8 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   readonly origin: Origin;
   readonly output: Output;
   readonly changes: Changes;
+  /** False for a page of an earlier release, which ignores the message `restarted`. */
+  hearsRestarts = true;
   /** Undefined until the page is admitted. So are the next four, which only its rooms use. */
   writer: Writer | undefined;
   account!: Account;
@@ -369,6 +371,8 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       throw new InvalidFrame(
         `the page speaks version ${hello.version}, and the server ${PROTOCOL_VERSION}`,
       );
+    // The server that has the socket of a relayed page decides about it.
+    this.hearsRestarts = hello.restarts === true || typeof this.origin !== 'string';
     this.login = new PageLogin(this, hello.token, hello.user);
     this.#signIn(hello).catch(() =>
       this.end({ errorName: 'Unavailable', reason: 'the server is not ready' }),

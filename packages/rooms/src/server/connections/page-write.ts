@@ -227,9 +227,9 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   /** It does not run again by itself, because nothing tells whether it would undo a later change in the database. */
-  override async whyLostOutside(loggedMs: number | undefined): Promise<Refused | undefined> {
+  override async whyLostOutside(logged: LogRecord | undefined): Promise<Refused | undefined> {
     const { services, room, topic, sequence, author, writer } = this;
-    const acceptedMs = this.acceptedMs ?? loggedMs;
+    const acceptedMs = this.acceptedMs ?? logged?.acceptedMs;
     if (acceptedMs === undefined) return undefined;
     const call = { room, topic, user: { id: author }, writer: writer.id, sequence, acceptedMs };
     return (await lostCalls(services, topic, [call])).length > 0 ? LOST_OUTSIDE : undefined;

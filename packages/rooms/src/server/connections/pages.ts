@@ -170,7 +170,9 @@ export class Pages implements PageList {
   }
 
   #doubtCalls(): void {
-    for (const page of this.welcomed()) page.output.send({ type: 'restarted' });
+    for (const page of this.welcomed())
+      if (page.hearsRestarts) page.output.send({ type: 'restarted' });
+      else page.end({ errorName: 'Unavailable', reason: 'a database has restarted' });
   }
 
   #all(): PageConnection[] {

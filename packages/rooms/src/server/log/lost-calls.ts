@@ -21,7 +21,7 @@ interface Note {
   readonly restartedMs?: number;
 }
 
-interface Parts {
+export interface LostCallParts {
   readonly app: App;
   readonly logs: RoomLogs;
 }
@@ -43,7 +43,7 @@ export const noteIncarnation = (
   });
 
 /** To be called when the state topic has been read. */
-export function watchRestarts({ app, logs }: Parts, onRestart: () => void): void {
+export function watchRestarts({ app, logs }: LostCallParts, onRestart: () => void): void {
   if (databasesOf(app).length === 0) return;
   logs.state.partition.listen(ROOM, {
     onRecord({ value }) {
@@ -54,7 +54,7 @@ export function watchRestarts({ app, logs }: Parts, onRestart: () => void): void
 
 /** The calls in this topic that were accepted up to the result may be lost. */
 export async function restartedMs(
-  { app, logs }: Parts,
+  { app, logs }: LostCallParts,
   topic: string,
 ): Promise<number | undefined> {
   if (databasesOf(app, topic).length === 0) return undefined;
@@ -63,7 +63,7 @@ export async function restartedMs(
 
 /** The sequence numbers of the lost ones. Rejects if a database cannot tell now. */
 export async function lostCalls(
-  { app, logs }: Parts,
+  { app, logs }: LostCallParts,
   topic: string,
   calls: readonly AcceptedCall[],
 ): Promise<number[]> {

@@ -13,6 +13,7 @@ import { CallRunner } from '../admission/mutations/call-runner.ts';
 import { HAS_ORPHANS, tablesBelow, wouldAdopt, type Place } from '../admission/orphans.ts';
 import { OnlyAtCaller, routed, type Call } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
+import { isLostCall } from '../log/bridged-calls.ts';
 import { purgedAt } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { noteOf } from '../log/writes/write-records.ts';
@@ -51,7 +52,7 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
       if (attempt !== undefined) ownTopic(app, request);
       rechecks.expectRecord();
       const log = logs.of(splitName(topic)[0], room);
-      const { needsPrevious, scope, dependsOn, readsTables, decide } = decisionOf(
+      const { needsPrevious, scope, dependsOn, readsTables, isLost, decide } = decisionOf(
         services,
         log.partition,
         request,
@@ -65,6 +66,7 @@ export function ownerWrites(services: Services): Call<RoomWrite, Written> {
         scope,
         dependsOn,
         readsTables,
+        isLost,
         decide,
       };
       return ticket === undefined
@@ -190,6 +192,7 @@ function decisionOfChange(
       return {
         ...{ needsPrevious: true, scope: runner.scope },
         dependsOn: (key, changed) => runner.dependsOn(key, changed),
+        isLost: (writer, logged) => isLostCall(services, partition, writer, logged),
         decide(_, own) {
           const { writer, sequence } = own;
           return runner.decide({

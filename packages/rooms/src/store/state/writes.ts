@@ -56,6 +56,12 @@ export class Writes {
     return this.#lists.read(this.#nameOf(room, writer), EVERYTHING, 1, true)[0]?.[0] ?? -1;
   }
 
+  /** Of the writes with the highest sequences, newest first, without the refused ones. */
+  latestOffsets(room: string, writer: string, count: number): number[] {
+    const writes = this.#lists.read(this.#nameOf(room, writer), EVERYTHING, count, true);
+    return writes.flatMap(([, offset, isRefused]) => (isRefused ? [] : offset));
+  }
+
   /**
    * A write from before `sinceMs` is kept while its offset is in the log. The start of a log of rows does not move, so
    * there only the last ones of each writer in a room are.

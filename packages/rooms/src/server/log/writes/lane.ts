@@ -299,8 +299,9 @@ export class Lane {
       const examining = write.onFoundInLog?.();
       if (examining !== undefined) await examining;
       const [record] = (await partition.read(room, [earlier.offset])).records;
-      const loss = write.scope === 'outside' && (await write.whyLostOutside?.(record?.acceptedMs));
-      if (loss) return loss;
+      const loss = write.scope === 'outside' && (await write.whyLostOutside?.(record));
+      if (loss === 'runs again') return this.#admit(write, version);
+      if (loss) return { marks: loss };
       return {
         offset: earlier.offset,
         acceptedMs: record?.acceptedMs,
@@ -308,7 +309,10 @@ export class Lane {
         proof: record?.proof,
       };
     }
-    if (earlier !== undefined && write.scope === 'outside') return REFUSED_EARLIER;
+    if (earlier !== undefined && write.scope === 'outside') {
+      const loss = await write.whyLostOutside?.(undefined);
+      return typeof loss === 'object' ? loss : REFUSED_EARLIER;
+    }
     const verdict = await this.#admit(write, version);
     const mayBeOnItsWay = write.wasSent || write.isRepeated || writer.mayBeRepeated;
     if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);

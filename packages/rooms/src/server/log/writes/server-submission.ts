@@ -29,6 +29,8 @@ export interface DecidedWrite extends ServerWrite, Pick<Write, 'needsPrevious' |
   readonly as?: Identity;
   /** The tables whose rows its decision reads. It waits for the earlier writes of its lane to these. */
   readonly readsTables?: readonly string[] | undefined;
+  /** With the scope 'outside': whether the database has lost the earlier call that has left this record. */
+  readonly isLost?: ((writer: string, logged: LogRecord) => Promise<boolean>) | undefined;
   decide(
     previous: LogRecord | undefined,
     own: Identity & Pick<Write, 'hasEnded'>,
@@ -52,6 +54,7 @@ export class ServerSubmission extends Write implements UnansweredWrite {
   cause: unknown;
   readonly #write: DecidedWrite;
   readonly #ledger: ServerLedger;
+  #runsAgain = false;
   #resolve!: (written: Written) => void;
   #reject!: (error: Error) => void;
 
@@ -97,6 +100,14 @@ export class ServerSubmission extends Write implements UnansweredWrite {
       if (hasWaited && table === tableOfKey(this.key)) return false;
     }
     return false;
+  }
+
+  /** Unlike a page, server code repeats a call only because it wants the effect. */
+  override async whyLostOutside(logged: LogRecord | undefined): Promise<'runs again' | undefined> {
+    // Once the database has the call again, only the bridge can bring its new result.
+    if (logged !== undefined)
+      this.#runsAgain ||= (await this.#write.isLost?.(this.writer.id, logged)) ?? false;
+    return this.#runsAgain ? 'runs again' : undefined;
   }
 
   override onDelay(errorName: DelayName, error: unknown): void {

@@ -137,8 +137,8 @@ export abstract class Write {
 
   /** An earlier attempt is in the log. The outcome waits for the result, which may fail as `decide` does. */
   onFoundInLog?(): Promise<void> | undefined;
-  /** With the scope 'outside': refuses it if the log has it since this time, but its database has lost it. It may fail, too. */
-  whyLostOutside?(acceptedMs: number | undefined): Promise<Refused | undefined>;
+  /** With the scope 'outside': what becomes of it if the log has accepted it, but its database has lost it. It may fail, too. */
+  whyLostOutside?(logged: LogRecord | undefined): Promise<Refused | 'runs again' | undefined>;
   onDelay?(errorName: DelayName, error: unknown): void;
   /** Called once, unless the write is cancelled. */
   abstract onOutcome(outcome: Outcome): void;
