@@ -188,6 +188,21 @@ describe('after a restore, an outbox', () => {
       expect(notices[1]!.lost![0]!.first).toBeLessThanOrEqual(1);
     }));
 
+  it('names the records that it may not read, if the server misses their sequence numbers', () =>
+    VirtualSetup.run(async (setup) => {
+      await loseTwo(setup);
+      await setup.write('t', 'x', 'y', 'z');
+      const partitions = [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
+      setup.imitation = (api, _, pass) =>
+        api === 'Fetch' ? Promise.resolve({ errorCode: 0, responses: [{ partitions }] }) : pass();
+      setup.startSender();
+      await setup.publish('t', 'd');
+      expect(await setup.values('t')).toEqual(['a', 'x', 'y', 'z', 'd']);
+      expect(setup.outbox.getSnapshot().notices).toMatchObject([
+        { kind: 'serverWentBack', resent: [], lost: [range(0, 2)] },
+      ]);
+    }));
+
   it('names the records of a topic that was created after the backup, and again since', () =>
     VirtualSetup.run(async (setup) => {
       const backup = await setup.backUp();

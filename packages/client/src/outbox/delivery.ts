@@ -12,8 +12,9 @@ import type { ClientHost } from '../host.ts';
 import type { OutboxEntry } from './entry.ts';
 import type { JournalEvent, Plan, PlannedBatch, RefusedEntry, SenderIdentity } from './ledger.ts';
 import { describeRanges } from './notice.ts';
-import type { NoticeKind, UndatedNotice } from './notice.ts';
+import type { NoticeKind, RecordRange, UndatedNotice } from './notice.ts';
 import { isDistinctive, markOf } from './own-batch.ts';
+import { noticeOfLosses } from './sent-check.ts';
 import type { SentBatch } from './sent-history.ts';
 import { stamped } from './server-clock.ts';
 import type { ServerClock } from './server-clock.ts';
@@ -32,6 +33,8 @@ export interface DeliveryInput {
   readonly entries: readonly OutboxEntry[];
   /** Whether an earlier run may have sent some of the batches. */
   readonly isUncertain: boolean;
+  /** The sent records of a partition that no check has been able to read back. */
+  readonly unread?: (partition: TopicPartition) => readonly RecordRange[];
   readonly signal?: AbortSignalLike;
 }
 
@@ -245,8 +248,12 @@ export class Delivery {
     if (outcome.is === 'unknownProducer') {
       this.#isIdentityLost = true;
       const { firstSequence = 0 } = this.#input.identity;
+      // The server knows the producer, but not the batch that it has acknowledged last.
+      const hasGap = outcome.error.code === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
+      const lost = (hasGap && this.#input.unread?.(batch)) || [];
       if (firstSequence > 0 && batch.baseSequence === firstSequence)
         this.isFirstSequenceRefused = true;
+      else if (lost.length > 0) this.notices.push(...noticeOfLosses([{ resent: [], lost }]));
       else
         this.notices.push({
           kind: 'producerExpired',

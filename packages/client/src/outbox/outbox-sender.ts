@@ -274,6 +274,7 @@ export class OutboxSender {
       identity: this.#ledger.identity!,
       entries,
       isUncertain,
+      unread: (partition) => this.#sentCheck.unread(this.#ledger, partition),
       signal: this.#abort,
     });
   }

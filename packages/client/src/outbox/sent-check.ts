@@ -98,6 +98,12 @@ export class SentCheck {
     );
   }
 
+  /** What was sent to the partition, if the user may not read it. */
+  unread(ledger: Ledger, partition: TopicPartition): readonly RecordRange[] {
+    if (!this.#unreadable.has(partition.topic)) return [];
+    return rangeOf(sentByPartition(ledger).get(keyOf(partition)) ?? []);
+  }
+
   /** For partitions that cannot be checked. */
   skip(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#checked.add(keyOf(partition));
@@ -188,7 +194,7 @@ export class SentCheck {
 }
 
 /** One notice for all partitions. None if nothing is lost. */
-export function noticeOfLosses(losses: readonly Loss[]): readonly UndatedNotice[] {
+export function noticeOfLosses(losses: readonly Omit<Loss, 'event'>[]): readonly UndatedNotice[] {
   if (losses.length === 0) return [];
   const resent = losses.flatMap((loss) => loss.resent);
   const lost = losses.flatMap((loss) => loss.lost);
