@@ -17,11 +17,15 @@ const READS_PER_RECORD = 16;
 export type CallSender = Sender &
   Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'>;
 
-/** For a user who may read the room. `runner` is undefined if the app lacks the mutation. Rejects if the call has to wait. */
+/**
+ * For a user who may read the room, unless `forbidden` is set for a call in a database. `runner` is undefined if the app
+ * lacks the mutation. Rejects if the call has to wait.
+ */
 export async function authorizeCall(
   sender: CallSender,
   write: SentWrite,
   runner: CallRunner | undefined,
+  forbidden?: Refused,
 ): Promise<CallVerdict> {
   const { services, allowance, writer, sequence, room, author } = sender;
   const { app, warnings, quotas } = services;
@@ -42,6 +46,7 @@ export async function authorizeCall(
     return await runner.decide({
       ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
+      forbidden,
       hasEnded: () => sender.hasEnded,
       admitFiles: (files) => reserveSpace(sender, room, author!, [], 0, files),
       admit(rows, result, read, files) {

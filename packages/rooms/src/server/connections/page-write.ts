@@ -189,6 +189,10 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   override whyForbidden(): MaybePromise<Refused | undefined> {
+    return this.call !== undefined && this.#isJudgedOutside ? undefined : this.#whyForbidden();
+  }
+
+  #whyForbidden(): MaybePromise<Refused | undefined> {
     const membership = this.#owner.memberships.get(this.room);
     if (membership?.state === 'granted' && !this.#plan.hasStream) return undefined;
     const reason = membership
@@ -265,11 +269,25 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
-    if (this.call !== undefined) return authorizeCall(this, this, this.#runner);
+    if (this.call !== undefined) return this.#authorizeCall();
     if (this.target !== undefined) return authorizeChange(this, this.#plan, this);
     if (this.leftOut === undefined) return authorizeWrite(this, this.#plan, this, row);
     this.leftOut = 'unknown';
     return andThen(authorizeWrite(this, this.#plan, this, row), this, examined);
+  }
+
+  #authorizeCall(): Promise<CallVerdict> {
+    const authorize = (forbidden?: Refused) => authorizeCall(this, this, this.#runner, forbidden);
+    if (!this.#isJudgedOutside) return authorize();
+    const forbidden = this.#whyForbidden();
+    return forbidden instanceof Promise ? forbidden.then(authorize) : authorize(forbidden);
+  }
+
+  /** An earlier attempt may have committed before the user lost the room. So only the database can make a refusal true. */
+  get #isJudgedOutside(): boolean {
+    if (this.scope !== 'outside' || this.acceptedMs !== undefined) return false;
+    const rules = this.services.app.rulesOf(this.room);
+    return this.#mayBeInDatabase && rules?.mutations?.has(this.call!.name) === true;
   }
 
   get #mayLoseFields(): boolean {

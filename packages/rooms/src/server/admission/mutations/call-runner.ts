@@ -46,6 +46,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
+  /** Refuses a call in a database, unless an earlier attempt has committed. */
+  readonly forbidden?: Refused | undefined;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
@@ -212,7 +214,8 @@ export class CallRunner {
     const { name } = this.mutation;
     const { room, author, writer, sequence } = calling;
     const refusal =
-      app.hasFiles && author !== null ? await this.#whyArgumentsRefused(calling) : undefined;
+      calling.forbidden ??
+      (app.hasFiles && author !== null ? await this.#whyArgumentsRefused(calling) : undefined);
     const last = await this.#partition.ask(({ writes }) => writes.last(room, writer.key));
     const follows = last >= 0 && last < sequence ? last : undefined;
     const answer = await this.#ask(calling, (args) =>
