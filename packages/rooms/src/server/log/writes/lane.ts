@@ -141,6 +141,8 @@ export class Lane {
     if (this.#firstUndecided !== undefined && (partition.changes.isClosed || !partition.isCurrent))
       return this.#goOnAfter(this.#whenCurrent());
     while (this.#firstUndecided !== undefined) {
+      // A bridge would append its record beside this lane, and could overtake the earlier writes. The end of each wakes the lane.
+      if (this.#firstUndecided.scope === 'outside' && this.#firstUndecided !== this.first) break;
       if (!budget.take(1, onBudget)) {
         this.#state = 'idle';
         return this.wake();
@@ -297,8 +299,9 @@ export class Lane {
       const examining = write.onFoundInLog?.();
       if (examining !== undefined) await examining;
       const [record] = (await partition.read(room, [earlier.offset])).records;
-      const loss = write.scope === 'outside' && (await write.whyLostOutside?.(record?.acceptedMs));
-      if (loss) return loss;
+      const loss = write.scope === 'outside' && (await write.whyLostOutside?.(record));
+      if (loss === 'runs again') return this.#admit(write, version);
+      if (loss) return { marks: loss };
       return {
         offset: earlier.offset,
         acceptedMs: record?.acceptedMs,
@@ -306,7 +309,10 @@ export class Lane {
         proof: record?.proof,
       };
     }
-    if (earlier !== undefined && write.scope === 'outside') return REFUSED_EARLIER;
+    if (earlier !== undefined && write.scope === 'outside') {
+      const loss = await write.whyLostOutside?.(undefined);
+      return typeof loss === 'object' ? loss : REFUSED_EARLIER;
+    }
     const verdict = await this.#admit(write, version);
     const mayBeOnItsWay = write.wasSent || write.isRepeated || writer.mayBeRepeated;
     if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);
