@@ -804,6 +804,87 @@ it('erases deleted and changed rows that have reached the log without an author'
   await stop();
 });
 
+it('erases rejected changes and the verdicts of calls, and reports the copies that it must leave', async () => {
+  const { pool, db, serve } = await start();
+  await pool.query("update orders set status = 'text of ' || id");
+  await db.syncTable('orders', { ...ALL, value: "jsonb_build_object('status', array[status])" });
+  const { broker, bridge } = await serve();
+  const call = (user: string, room: string, verdict: object) =>
+    pool.query('insert into odradek.calls (id, verdict) values ($1, $2)', [
+      JSON.stringify([user, 'writer', Object.keys(verdict).length, room, 'orders']),
+      JSON.stringify(verdict),
+    ]);
+  await call('ann', 'team/1', { result: '"text of call"' });
+  await call('ann', 'team/1', { errorName: 'NotAllowed', reason: 'text of refusal' });
+  await call('bob', 'team/2', { result: '"text of room"' });
+  await call('bob', 'team/22', { result: '"text of neighbour"' });
+  await pool.query(`update orders set status = '' where id = 1; delete from orders where id = 2;
+    select odradek.publish('team/1', 'orders', 'a', '"text of ann"', 'ann'),
+      odradek.publish('team/1', 'orders', 'b', '"text of bob"', 'bob'),
+      odradek.publish('team/2', 'orders', 'c', '"text of nobody"')`);
+  await pool.query(`select odradek.publish('team/1', 'orders', 'd', '"text of mutation"');
+    insert into odradek.changes (room, topic, author, call) values ('team/1', 'orders', 'ann', '{"writer":"w","sequence":1}')`);
+  await bridge.caughtUp();
+  const kept = async () => {
+    const { rows } = await pool.query(`select distinct substring(text from 'text of (\\w+)') as name
+      from (select value from odradek.rejected union select verdict from odradek.calls) as it (text) order by 1`);
+    return rows.flatMap(({ name }) => name ?? []).join(' ');
+  };
+  const all = await kept();
+  await broker.eraseAuthor('ann', { dryRun: true });
+  await broker.eraseAuthor('ann', { except: [orders] });
+  expect(await kept()).toBe(all);
+
+  expect(await broker.eraseAuthor('ann')).toMatchObject({
+    isErased: false,
+    remaining: [{ records: 1, until: expect.stringContaining('odradek.rejected') }],
+  });
+  expect(await kept()).toBe('3 bob neighbour nobody room');
+  expect(await broker.room('team/2').delete()).toEqual({ isErased: true });
+  expect(await kept()).toBe('3 bob neighbour');
+  expect(await broker.eraseAuthor('ann')).toMatchObject({ isErased: true });
+  const { rows } = await pool.query(
+    `select verdict::json from odradek.calls where id like '["ann"%' order by id`,
+  );
+  expect(rows).toEqual([
+    { verdict: {} },
+    { verdict: { errorName: 'NotAllowed', reason: 'its reason was erased' } },
+  ]);
+
+  await pool.query('alter table odradek.rejected rename to unreachable');
+  expect(await broker.room('team/1').delete()).toMatchObject({
+    isErased: false,
+    remaining: [{ until: expect.stringContaining('the database has failed') }],
+  });
+});
+
+it('reports the changes that wait in Postgres for another log', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await db.install();
+  const [{ broker, events }, other] = [await serve(), await serve()];
+  await other.events();
+  await other.bridge.stop();
+  await pool.query(`select odradek.publish('team/1', 'news', null, '"private"', 'ann')`);
+  expect(await events()).toEqual(['private']);
+  const room = broker.room('team/1');
+  const [event] = await room.read(news);
+  const waiting = {
+    isErased: false,
+    remaining: [{ until: expect.stringContaining('odradek.outbox') }],
+  };
+  expect(
+    await Promise.all([
+      room.erase(news, event!),
+      broker.eraseAuthor('ann'),
+      room.delete(),
+      broker.eraseAuthor('bob'),
+    ]),
+  ).toMatchObject([waiting, waiting, waiting, { isErased: true }]);
+  await using _bridge = db.bridge(other.broker);
+  await until(async () => (await broker.eraseAuthor('ann')).isErased);
+  expect(await countOf('odradek.outbox')).toBe(0);
+});
+
 it('undoes a restore that has options which the log has never had, and lacks an audience', async () => {
   const { pool, db, serve } = await start();
   await db.install();

@@ -1,5 +1,6 @@
 /** What this process knows of a database. All results of `postgres(pool)` for one pool share it with their bridges. */
-import type { BridgePort, FollowedDatabase } from '@odradek/rooms/bridges';
+import type { BridgePort, DatabaseCopies, FollowedDatabase } from '@odradek/rooms/bridges';
+import { awaitRelay, eraseCopies } from './bridge/erasure.ts';
 import type { Pool } from './pool.ts';
 import { Declarations } from './tables/declarations.ts';
 import { UnheardCalls } from './unheard-calls.ts';
@@ -7,9 +8,17 @@ import { UnheardCalls } from './unheard-calls.ts';
 export class AppState implements FollowedDatabase {
   readonly declarations: Declarations = new Declarations();
   readonly unheardCalls: UnheardCalls = new UnheardCalls();
+  readonly copies: DatabaseCopies;
   #source: FollowedDatabase['source'] = 'unknown';
   /** The servers that have had a bridge. They go on protecting the rows when it stops. */
   readonly #ports = new Set<BridgePort>();
+
+  constructor(pool: Pool) {
+    this.copies = {
+      awaitRelay: (erased, clock) => awaitRelay(pool, clock, erased),
+      erase: (erased, clock) => eraseCopies(pool, clock, erased),
+    };
+  }
 
   get source(): FollowedDatabase['source'] {
     return this.#source;
@@ -49,7 +58,7 @@ export class AppState implements FollowedDatabase {
 const states = new WeakMap<Pool, AppState>();
 
 export function appStateOf(pool: Pool): AppState {
-  const state = states.get(pool) ?? new AppState();
+  const state = states.get(pool) ?? new AppState(pool);
   states.set(pool, state);
   return state;
 }

@@ -216,11 +216,15 @@ export class RoomPageElement extends RoomsView {
 
   async #delete(): Promise<void> {
     const name = this.#name;
-    const { isErased, leavesFiles, copies } = await (await this.#operator()).delete(name);
+    const { isErased, leavesFiles, copies, remaining } = await (
+      await this.#operator()
+    ).delete(name);
     let files = isErased
       ? 'The brokers now erase it from their files.'
       : 'This cluster cannot erase it from its files.';
-    if (copies) files = `Copies may stay until you delete ${copies.join(', ')}.`;
+    const conditions = remaining?.map(({ until }) => until) ?? [];
+    if (copies) conditions.push(`you delete ${copies.join(', ')}`);
+    if (conditions.length > 0) files = `Copies may stay until ${conditions.join(', and until ')}.`;
     if (leavesFiles) files = 'Its attached files stay until a version of the app with files runs.';
     this.context.notify(`Deleted room ${name}. ${files}`);
   }

@@ -10,6 +10,10 @@ export const TABLE_LOCK_MS = 100;
 const TURN_LOCK_MS = 50_000;
 /** Below `deadlock_timeout` too, so that Postgres never ends a restore that locks the tables of the schema in another order. */
 const OWN_LOCK_MS = 500;
+const LOCK_NOT_AVAILABLE = '55P03';
+
+export const isLockTimeout = (error: unknown): boolean =>
+  (error as { code?: unknown } | undefined)?.code === LOCK_NOT_AVAILABLE;
 
 /** It takes a snapshot, so it has to follow the lock. */
 const BEGINNING_TURN = `do ${literal(`begin perform ${NO_TRANSACTION_TIMEOUT}; ${REFUSE_UNFINISHED_COPY} end`)}`;

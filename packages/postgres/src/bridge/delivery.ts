@@ -55,6 +55,8 @@ export class Delivery {
   readonly witnesses: Map<string, Witness[]> = new Map();
   readonly #cursors: Cursors;
   readonly #lanes = new Map<string, Lane>();
+  /** By `callOf`. The log gives the changes of a call its author, and an erasure has to find the rejected ones, too. */
+  readonly #callers = new Map<string, string | null>();
   #lastLane: Lane | undefined;
 
   private constructor(cursors: Cursors) {
@@ -70,6 +72,7 @@ export class Delivery {
       const verdicts = await slices.step(() => validateSome(all, from, validate));
       for (let verdict of verdicts) {
         const it = all[from++]!;
+        if (it.call) delivery.#callers.set(callOf(it), it.author);
         if (verdict instanceof Promise) verdict = await verdict;
         if (typeof verdict === 'string') verdict = await delivery.#reject(it, verdict);
         if (typeof verdict !== 'string') delivery.#laneOf(it).changes.push(verdict);
@@ -177,13 +180,17 @@ export class Delivery {
     const cursors = this.#cursors;
     if (rejected.length === 0) return;
     const ofTables = new Set(rejected.flatMap((it) => (it.isOfTable ? it.topic : [])));
+    const authored = rejected.map((it) => ({
+      ...it,
+      author: this.#callers.get(callOf(it)) ?? it.author,
+    }));
     await cursors.sql.run(
       bookkeeping(
         `insert into odradek.rejected (position, problem, room, topic, key, value, version, author, is_of_table)
          select position, problem, room, topic, key,
            coalesce(value, (select value from odradek.outbox where (topic, position) = (it.topic, it.position))),
            version, author, "isOfTable"
-         from json_to_recordset(${json(rejected)}) as it (
+         from json_to_recordset(${json(authored)}) as it (
            position bigint, problem text, room text, topic text, key text, value text, version integer, author text, "isOfTable" boolean
          ) on conflict do nothing`,
         cursors.updating('has_rejects = true', `topic = any(${texts([...ofTables])})`),
@@ -215,6 +222,7 @@ export class Delivery {
 }
 
 const nameOf = ({ room, topic }: Pick<Lane, 'room' | 'topic'>): string => `${topic}|${room}`;
+const callOf = (it: Delivered): string => `${it.transaction} ${nameOf(it)}`;
 
 /** Divides the rows of a copy or a bulk change. Published changes and calls stay together, and so do rounds that fit. */
 function portionsOf(changes: readonly OutsideChange[], rows: number): (readonly OutsideChange[])[] {

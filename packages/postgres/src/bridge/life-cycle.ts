@@ -3,10 +3,11 @@ import type { AbortSignalLike } from '@odradek/ports';
 import { retryPauseMs, type BridgePort } from '@odradek/rooms/bridges';
 import { createActor, fromPromise } from 'xstate';
 import { stateOf } from '../tables/session.ts';
+import { isLockTimeout } from './connection.ts';
 import { CursorsOutdated } from './cursors.ts';
 import { errorOf, postgresBridgeMachine, type BridgeContext } from './postgres-bridge.machine.ts';
 import { Upkeep } from './upkeep.ts';
-import { isLockTimeout, type Worker } from './worker.ts';
+import type { Worker } from './worker.ts';
 
 const RETRY_MS_MAX = 2000;
 const WARNING_MS = 60_000;

@@ -6,7 +6,7 @@ import { inTransaction, literal, type Pool } from '../pool.ts';
 import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
-import { ReservedConnection, bookkeeping } from './connection.ts';
+import { ReservedConnection, bookkeeping, isLockTimeout } from './connection.ts';
 import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
 import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
@@ -21,10 +21,6 @@ const STALL_MS = 2000;
 const QUIET_MS = 10_000;
 /** A table that has been locked for this long holds up the others no more. */
 const LOCKED_MS_MAX = 3000;
-const LOCK_NOT_AVAILABLE = '55P03';
-
-export const isLockTimeout = (error: unknown): boolean =>
-  (error as { code?: unknown } | undefined)?.code === LOCK_NOT_AVAILABLE;
 
 export class Worker {
   readonly sql: ReservedConnection;

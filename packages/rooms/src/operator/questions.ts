@@ -142,4 +142,6 @@ export interface DeletedRoom {
   readonly leavesFiles?: boolean;
   /** The folders with replaced or damaged logs, which no erasure reaches. */
   readonly copies?: readonly string[];
+  /** What else the deletion could not erase. */
+  readonly remaining?: readonly { readonly until: string }[];
 }

@@ -153,8 +153,16 @@ export class RoomOperator {
 
   /** As `delete` of the app's server code. After `OutcomeUnknown` it can be repeated. */
   async delete(room: string): Promise<DeletedRoom> {
-    const { isErased, leavesFiles, copies } = await this.#questioner.ask('delete', named(room));
-    return { isErased, ...(leavesFiles && { leavesFiles }), ...(copies && { copies }) };
+    const { isErased, leavesFiles, copies, remaining } = await this.#questioner.ask(
+      'delete',
+      named(room),
+    );
+    return {
+      isErased,
+      ...(leavesFiles && { leavesFiles }),
+      ...(copies && { copies }),
+      ...(remaining && { remaining }),
+    };
   }
 
   async recheck(selection: Exchanges['recheck']['question']): Promise<void> {

@@ -248,7 +248,7 @@ export class MemoryLogs {
       logger: { info: log, warn: log, error: log },
       handledTopics: new Set(),
       storeWaits: { unlessDiskHangs: (erased: Promise<unknown>) => erased },
-      followedRows: { mayExist: false, has: () => false },
+      followedRows: { mayExist: false, copies: [], has: () => false },
       otherTopics: { followAll: async () => [...this.#partitions.keys()].slice(1) },
       logs: {
         state: logOf('state'),

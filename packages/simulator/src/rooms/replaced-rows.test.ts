@@ -66,7 +66,9 @@ it.each([
   // The first erasure has passed this version.
   await write({ c: '' }, { isOfTable });
   expect(previous.at(-1)).toBe('text of c');
-  expect(await erase(1)).toEqual({ isErased: true, records: 1, remaining: [] });
+  // The second server has no bridge, so it cannot erase the copies in the database.
+  const remaining = servers > 1 ? [{ until: expect.stringContaining('has a bridge') }] : [];
+  expect(await erase(1)).toMatchObject({ isErased: servers === 1, records: 1, remaining });
   // The log still has the erased version, so another reading would find it.
   expect(await erase()).toMatchObject({ records: 0 });
   expect(await stored()).toEqual(['text of d']);

@@ -113,17 +113,19 @@ export function remove(
       const content = plural(records, 'record');
       const warning = `this deletes room ${name} with ${content}, also in the browsers`;
       await confirmByName(world, name, warning, options.yes ?? false);
-      const { isErased, leavesFiles, copies } = await operator.delete(name);
+      const { isErased, leavesFiles, copies, remaining } = await operator.delete(name);
       let files = isErased
         ? 'the brokers now erase them from their files'
         : 'no page can read them any more, but this cluster cannot erase them: events stay in its files until their retention ends, and rows until compaction';
-      if (copies) files = `copies may stay until you delete ${copies.join(', ')}`;
+      const conditions = remaining?.map(({ until }) => until) ?? [];
+      if (copies) conditions.push(`you delete ${copies.join(', ')}`);
+      if (conditions.length > 0) files = `copies may stay until ${conditions.join(', and until ')}`;
       if (leavesFiles)
         files =
           'its attached files stay until a version of the app with `files` runs (docs/reference/files.md)';
       if (options.json)
         await writeJson(world, [
-          { room: name, deleted: true, records, isErased, leavesFiles, copies },
+          { room: name, deleted: true, records, isErased, leavesFiles, copies, remaining },
         ]);
       else await printMessage(world, `deleted ${name} with ${content}; ${files}`);
     }

@@ -7,7 +7,12 @@ export type {
   OrphanCheck,
   RowChange,
 } from '../../mutations/outside-call.ts';
-export type { FollowedDatabase } from '../log/followed-rows.ts';
+export type {
+  DatabaseCopies,
+  ErasedInDatabase,
+  FollowedDatabase,
+  LeftInDatabase,
+} from '../log/followed-rows.ts';
 export { storedResult } from '../admission/mutations/result.ts';
 export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';

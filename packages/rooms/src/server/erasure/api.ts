@@ -41,7 +41,7 @@ export interface AuthorErasure {
   readonly isErased: boolean;
   /** How many records it has found, with replaced rows and edits. */
   readonly records: number;
-  /** What stays in the cluster's files, where Kafka programs can read it. */
+  /** What stays in the cluster's files, where Kafka programs can read it, or in the tables of a bridge. */
   readonly remaining: readonly {
     readonly topic: string;
     readonly records: number;

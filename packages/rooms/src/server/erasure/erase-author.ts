@@ -10,6 +10,7 @@ import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
 import type { EraseFilesOfOwner } from './attachments.ts';
+import { beginInDatabases, type Remaining } from './databases.ts';
 import { eraseFromFiles } from './files.ts';
 import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
 import { ownedFileLister } from './listed-files.ts';
@@ -73,7 +74,6 @@ interface Plan extends Findings, InPartition {
 }
 
 type LastOffsets = ErasureOfAuthor['lastOffsets'];
-type Remaining = AuthorErasure['remaining'][number];
 
 /** Comes when everything is decided. It calls `carryOutAll`, unless the erasure is no longer wanted. */
 type Begin = (
@@ -151,6 +151,11 @@ async function eraseAuthor(
   const topics = await services.otherTopics.followAll();
   const { spared, policies } = checkedOptions(services, topics, options);
   const chosen = topics.filter((topic) => !spared.includes(topic));
+  const topicsOfRows = chosen.filter((topic) => services.logs.hasRows(topic));
+  const databases =
+    options.dryRun || upTo !== undefined
+      ? undefined
+      : await beginInDatabases(services, { author, except: spared, topicsOfRows });
   for (const place of chosen.flatMap((topic) => services.logs.allPartitionsOf(topic)))
     plans.push(await planOf(parts, place, author, policies, upTo));
   checkTables(services, plans, policies);
@@ -168,8 +173,10 @@ async function eraseAuthor(
       .map((it) => [`${it.topic}/${it.partition}`, it.lastOffset]),
   );
   const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows, lastOffsets };
+  const inDatabases = (await databases?.erase()) ?? [];
   return begin(erasure, async () => {
-    const { remaining, copies } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
+    const { copies, ...left } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
+    const remaining = [...left.remaining, ...inDatabases];
     return {
       isErased: remaining.length === 0,
       records,

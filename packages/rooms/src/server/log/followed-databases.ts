@@ -11,7 +11,12 @@ import { partitionOfRoom } from '../../records/partition.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes } from '../waiting.ts';
 import { AdoptedRows } from './adopted-rows.ts';
-import { isFollowed, type FollowedDatabase, type FollowedSources } from './followed-rows.ts';
+import {
+  isFollowed,
+  type DatabaseCopies,
+  type FollowedDatabase,
+  type FollowedSources,
+} from './followed-rows.ts';
 import type { LogRecord } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { readRows } from './room-rows.ts';
@@ -53,6 +58,19 @@ export class FollowedRows {
   get sources(): FollowedSources {
     const own = Array.from(this.#own.keys(), ({ source }) => source);
     return [...own, ...Array.from(this.#notes.keys(), (id) => ({ id }))];
+  }
+
+  /** Those of this server's bridges. */
+  get copies(): readonly DatabaseCopies[] {
+    return [...this.#own.keys()].flatMap((it) => (it.source !== 'uninstalled' && it.copies) || []);
+  }
+
+  /** Whether only other servers can reach a database that the log follows. */
+  get lacksBridge(): boolean {
+    const own = Array.from(this.#own.keys(), ({ source }) => source);
+    const isOwn = (id: string): boolean =>
+      own.some((it) => (typeof it === 'string' ? it === 'unknown' : it.id === id));
+    return ![...this.#notes.keys()].every(isOwn);
   }
 
   mayFollow(id: string): boolean {

@@ -6,6 +6,7 @@
  * because rooms keep their rows when an app stops using the database. So a bridge tells the servers which database the log
  * follows (followed-databases.ts).
  */
+import type { Clock } from '@odradek/ports';
 import { crc32cJs } from '@odradek/protocol';
 import { utf8Encode } from '@odradek/protocol/core';
 import type { Adoption } from './adopted-rows.ts';
@@ -15,6 +16,27 @@ import type { Refused } from './writes/write.ts';
 /** What a bridge knows of its database. Until it has reached it, the rows of all databases are protected. */
 export interface FollowedDatabase {
   readonly source: 'unknown' | 'uninstalled' | { readonly id: string };
+  readonly copies?: DatabaseCopies;
+}
+
+/** What a database keeps for its bridges. Both methods resolve with what stays there, and reject within a limited time. */
+export interface DatabaseCopies {
+  awaitRelay(erased: ErasedInDatabase, clock: Clock): Promise<readonly LeftInDatabase[]>;
+  erase(erased: ErasedInDatabase, clock: Clock): Promise<readonly LeftInDatabase[]>;
+}
+
+export type ErasedInDatabase =
+  | {
+      readonly author: string;
+      readonly except: readonly string[];
+      readonly topicsOfRows: readonly string[];
+    }
+  /** Only `awaitRelay` gets a topic. */
+  | { readonly room: string; readonly topic?: string };
+
+export interface LeftInDatabase {
+  readonly records: number;
+  readonly until: string;
 }
 
 export const FOLLOWS_TABLE: Refused = {

@@ -9,6 +9,7 @@ import type { Groups, TotalsOptions } from '../../queries/totals/api.ts';
 import type { Related, Relations, WithOption } from '../../queries/relations/api.ts';
 import type { PublicUser } from '../../wire/messages.ts';
 import type { AttachFileOptions, FileSource, FileStream, ReadFileOptions } from './file-api.ts';
+import type { AuthorErasure } from '../erasure/api.ts';
 
 /** What all writes of the app's server code may have. */
 export interface ServerWriteOptions {
@@ -189,7 +190,7 @@ export interface ServerRoom {
   ): Promise<boolean>;
   /**
    * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
-   * with its edits and the errors of handlers for it. Both are false if the room has no such event. `copies` is as in `delete`.
+   * with its edits and the errors of handlers for it. Both are false if the room has no such event. `copies` and `remaining` are as in `delete`.
    */
   erase(
     of: Topic<never, never, unknown, unknown> | string,
@@ -198,6 +199,7 @@ export interface ServerRoom {
     readonly isFound: boolean;
     readonly isErased: boolean;
     readonly copies?: readonly string[];
+    readonly remaining?: AuthorErasure['remaining'];
   }>;
   /** Stores a file, and resolves with the reference to write into a record of this room. No limit applies. */
   attach(body: FileSource, options: AttachFileOptions): Promise<FileRef>;
@@ -213,7 +215,12 @@ export interface ServerRoom {
   /**
    * Deletes the records of the room in all topics, and in the browsers. `isErased` tells whether the cluster also
    * removes all of them from its files. Apache Kafka keeps the events until their retention ends. It is also false if there
-   * are `copies`: folders with replaced or damaged logs, which you have to delete yourself.
+   * are `copies`: folders with replaced or damaged logs, which you have to delete yourself. And it is false if `remaining`
+   * names something else that the call could not erase, such as changes that wait in Postgres.
    */
-  delete(): Promise<{ readonly isErased: boolean; readonly copies?: readonly string[] }>;
+  delete(): Promise<{
+    readonly isErased: boolean;
+    readonly copies?: readonly string[];
+    readonly remaining?: AuthorErasure['remaining'];
+  }>;
 }

@@ -2,12 +2,14 @@
 import { RoomError } from '../../client/errors.ts';
 import type { Preloaded } from '../../preload/format.ts';
 import { QUERY_ROWS_MAX } from '../../queries/selection.ts';
+import { splitName } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { Admitted } from '../admission/app-writes.ts';
 import { whyPublishedTwice } from '../admission/converted-twice.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
+import { beginInDatabases, type Remaining } from '../erasure/databases.ts';
 import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
 import { eraseEvent, type Erased } from '../erasure/erase-event.ts';
 import type { EraseStores } from '../erasure/stores.ts';
@@ -110,7 +112,14 @@ export function roomOwner(
     async erase(request) {
       const result = await erase(request);
       if (!result.isFound) return result;
-      return despite(await eraseStores({ room: request.room, isOfEvent: true }), result);
+      const { room } = request;
+      const copies = await eraseStores({ room, isOfEvent: true });
+      // An event of the log was not rejected, but it may still wait for another log.
+      const { waiting } = await beginInDatabases(services, {
+        room,
+        topic: splitName(request.topic)[0],
+      });
+      return despite(copies, waiting, result);
     },
     finish: atRoom(services, 'finish erasure', async (erasure) => {
       const { otherTopics } = services;
@@ -124,11 +133,20 @@ export function roomOwner(
       return reasonToStop(eraseEvent(services, undefined, logs.of(topic, room), room, erasure));
     }),
     async delete(request) {
+      const { room } = request;
+      const remaining = await (await beginInDatabases(services, { room })).erase();
       const result = await remove(request);
-      return despite(await eraseStores({ room: request.room }), result);
+      return despite(await eraseStores({ room }), remaining, result);
     },
   };
 }
 
-const despite = <Result>(copies: readonly string[], result: Result): Result =>
-  copies.length === 0 ? result : { ...result, isErased: false, copies };
+const despite = <Result>(
+  copies: readonly string[],
+  remaining: readonly Remaining[],
+  result: Result,
+): Result => ({
+  ...result,
+  ...(copies.length > 0 && { isErased: false, copies }),
+  ...(remaining.length > 0 && { isErased: false, remaining }),
+});
