@@ -62,6 +62,8 @@ export interface BrokerOptions {
   readonly bootId?: string;
   /** When the data folder was restored from a backup. Omitted if it never was. */
   readonly restoredMs?: number | undefined;
+  /** The names of the folders beside the logs that may have records of this topic. Omitted without a data folder. */
+  readonly copiesAside?: ((topic: string) => Promise<readonly string[]>) | undefined;
   /** The limit of the heap. It determines how many partitions the broker accepts. Omitted if unknown. */
   readonly heapBytes?: number;
   /** While this returns a reason, clients' records for the topic are refused, and it stays readable. Without a topic, it answers for most of them. */

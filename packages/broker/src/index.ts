@@ -22,3 +22,4 @@ export type { SaslStep } from './security/exchange.ts';
 export type { SaslListener } from './security/logins.ts';
 export type { Compare, Comparison, LoadPatternEngine } from '@odradek/coordinator';
 export type { LogTail } from './log-tail.ts';
+export { COPIES_KEY } from './config/describe-folder.ts';

@@ -46,6 +46,7 @@ export interface BrokerServices {
   readonly whyReadOnly?: ((topic?: string) => string | undefined) | undefined;
   /** As in the broker's options. */
   readonly restoredMs?: number | undefined;
+  readonly copiesAside?: ((topic: string) => Promise<readonly string[]>) | undefined;
   /** Answers InspectRooms. Set if the host runs the rooms of an app. */
   readonly inspectRooms?: RoomInspector | undefined;
   /** A standalone broker has none. */

@@ -2,6 +2,7 @@
 export { runningWorkOf } from './bus/running-work.ts';
 export { configsOf } from './bus/topic-settings.ts';
 export { createAsAllowed, isForbiddenSetting } from './admin/create-as-allowed.ts';
+export { describeConfigsApi } from './admin/admin-api.ts';
 export { removeMembers } from './admin/remove-members.ts';
 export { featureLevel } from './cluster/feature-level.ts';
 export { fetchApi, metadataApi, produceApi } from './cluster/api.ts';

@@ -2,6 +2,7 @@
  * Starts a broker in Node, and opens its data folder and its listeners. A listener accepts either TCP connections or
  * WebSocket connections over HTTP.
  */
+import { basename } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
@@ -30,6 +31,7 @@ import {
 } from './host.ts';
 import { localConnection } from './local-connection.ts';
 import { linkRunners } from './links/link-runners.ts';
+import { copiesAside } from './copies-aside.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
@@ -76,6 +78,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       compression: createNodeCompression(),
       bootId: readBootId(),
       restoredMs: options.memory ? undefined : await restoreTimeOf(dataFolder(parsed.config)),
+      copiesAside: options.memory
+        ? undefined
+        : async (topic) =>
+            (await copiesAside(dataFolder(parsed.config), [topic])).map((it) => basename(it)),
       heapBytes: getHeapStatistics().heap_size_limit,
       whyReadOnly: reserve?.refusalFor,
       inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),

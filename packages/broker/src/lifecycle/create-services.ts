@@ -47,6 +47,7 @@ export const createServices = (broker: BrokerState, given: Components): BrokerSe
     access: new AccessGate(settings, image),
     whyReadOnly: options.whyReadOnly,
     restoredMs: options.restoredMs,
+    copiesAside: options.copiesAside,
     inspectRooms: options.inspectRooms,
     nodeId,
     image,

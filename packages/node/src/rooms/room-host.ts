@@ -34,6 +34,7 @@ import type {
   WebListener,
 } from '../entrances/web-listener.ts';
 import { copiesAside } from '../copies-aside.ts';
+import { copiesAtBrokers } from './copies-at-brokers.ts';
 import { HANDOVER_KEY, type Handover } from '../handover.ts';
 import { createNodeAsyncContext } from './async-context.ts';
 import { createNodeClock, createNodeCrc32c, createNodeRandom } from '../host.ts';
@@ -239,6 +240,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     localBroker?: LocalBroker,
   ): Promise<void> {
     const { app, logger } = this.#options;
+    const isInCluster = localBroker !== undefined && !this.#isStandalone;
     try {
       this.#folder = await openStoreFolder(place, this.#handover, logger);
       const files = app.hasFiles ? await this.#openFiles(place) : undefined;
@@ -262,7 +264,13 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         peers,
         explainUnmatched: unmatchedRoomsOf(app, logger),
         copiesAside:
-          typeof place === 'string' ? undefined : (topics) => copiesAside(place.dataDir, topics),
+          typeof place === 'string' || isInCluster
+            ? undefined
+            : (topics) => copiesAside(place.dataDir, topics),
+        copiesAtBrokers:
+          this.#isStandalone || (isInCluster && place === 'memory')
+            ? undefined
+            : (topics) => copiesAtBrokers(cluster, topics),
       });
     } catch (error) {
       cluster.close();

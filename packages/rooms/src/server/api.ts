@@ -50,6 +50,8 @@ export interface RoomServerOptions {
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   /** Lists the folders of this host that may have records of the topics, and that no erasure reaches. */
   readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
+  /** The same for the data folders of all brokers. */
+  readonly copiesAtBrokers?: ((topics: readonly string[]) => Promise<BrokersCopies>) | undefined;
   /** The server closes them. */
   readonly stores: Stores;
   /** For the bytes of files. All servers of an app with files need the same one. */
@@ -157,4 +159,10 @@ export interface RoomServer {
   nextFileSweepMs(): number | undefined;
   /** Says goodbye to the pages, writes the stores, and closes the cluster. */
   close(): Promise<void>;
+}
+
+export interface BrokersCopies {
+  readonly copies: readonly string[];
+  /** The ids of the brokers that may have further ones. */
+  readonly silentBrokers: readonly number[];
 }

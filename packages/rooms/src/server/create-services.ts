@@ -125,6 +125,7 @@ export function createServices(
     refusals: new Refusals(counters, clock, logger),
     explainUnmatched: options.explainUnmatched,
     copiesAside: options.copiesAside,
+    copiesAtBrokers: options.copiesAtBrokers,
     pageLimits: pageLimitsOf(app.limits, options.unansweredBytes),
     serverWriter,
     accounts: new Accounts(app.limits, clock),

@@ -23,6 +23,7 @@ import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
 import type { Calls } from './peers/calls/api.ts';
 import type { Cluster } from '@odradek/client';
+import type { RoomServerOptions } from './api.ts';
 
 export interface Services {
   readonly app: App;
@@ -31,6 +32,7 @@ export interface Services {
   readonly handledTopics: ReadonlySet<string>;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
+  readonly copiesAtBrokers?: RoomServerOptions['copiesAtBrokers'];
   readonly pageLimits: PageLimits;
   readonly cluster: Cluster;
   readonly clock: Clock;

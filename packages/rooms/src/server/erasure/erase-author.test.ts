@@ -48,7 +48,7 @@ async function start() {
       return work();
     },
   };
-  const eraseStores = async (): Promise<string[]> => (logs.steps.push('all stores'), []);
+  const eraseStores = async () => (logs.steps.push('all stores'), { copies: [], remaining: [] });
   const eraser = authorEraser(logs.services(), eraseStores, unfinished as never);
   const cards = logs.partition('cards');
   return {
@@ -425,7 +425,7 @@ describe('the stores of peers', () => {
     vi.spyOn(cards, 'whenErased').mockRejectedValue(new Error('the disk is full'));
     await expect(eraseStores({})).rejects.toThrow('the disk is full');
     cards.changes.close();
-    await expect(eraseStores({})).resolves.toEqual([]);
+    await expect(eraseStores({})).resolves.toEqual({ copies: [], remaining: [] });
   });
 
   it('are not waited for by a server without peers', async () => {

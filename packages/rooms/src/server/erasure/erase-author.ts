@@ -233,7 +233,8 @@ async function eraseEverywhere(
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
   if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
-  const copies = await parts.eraseStores({ except: spared });
+  const { copies, ...unreached } = await parts.eraseStores({ except: spared });
+  remaining.push(...unreached.remaining);
   for (const path of copies)
     remaining.push({ topic: '(copies)', records: 0, until: `you delete the folder ${path}` });
   const open = new Set(remaining.map((it) => it.topic));

@@ -8,13 +8,19 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { mayStillBeStored } from '../log/store-waits.ts';
 import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
+import type { Remaining } from './databases.ts';
 import { inSteps } from './steps.ts';
 
 /**
  * Resolves when the erased rows have left the files of this server, and with peers those of all others that run. The result
- * has the folders of these servers that no erasure reaches.
+ * has the folders of these servers and of the brokers that no erasure reaches.
  */
-export type EraseStores = Call<ErasedScope, readonly string[]>;
+export type EraseStores = Call<ErasedScope, Unreached>;
+
+export interface Unreached {
+  readonly copies: readonly string[];
+  readonly remaining: readonly Remaining[];
+}
 
 interface LinkedScope extends ErasedScope {
   /** Earlier releases neither set it nor read it. Without it the answer is only the id of the server. */
@@ -22,6 +28,23 @@ interface LinkedScope extends ErasedScope {
 }
 
 export function storeEraser(services: Services): EraseStores {
+  const eraseAtServers = serversEraser(services);
+  return async (scope) => {
+    const ofServers = await eraseAtServers(scope);
+    const { copies = [], silentBrokers = [] } =
+      (await services.copiesAtBrokers?.(topicsOf(services, scope))) ?? {};
+    return {
+      copies: [...ofServers, ...copies],
+      remaining: silentBrokers.map((id) => ({
+        topic: '(copies)',
+        records: 0,
+        until: `broker ${id} answers, and you erase again`,
+      })),
+    };
+  };
+}
+
+function serversEraser(services: Services): Call<ErasedScope, readonly string[]> {
   const { calls, shares, serverId, storeWaits } = services;
   // The erasure has waited for the stores that it has changed. But a repeated one finds nothing left to change.
   if (calls === undefined || shares === undefined)
@@ -56,14 +79,15 @@ export function storeEraser(services: Services): EraseStores {
   };
 }
 
-async function copiesOf(
-  { app, logs, storeWaits, copiesAside }: Services,
-  { except = [] }: ErasedScope,
-): Promise<readonly string[]> {
-  if (copiesAside === undefined) return [];
+function topicsOf({ app, logs }: Services, { except = [] }: ErasedScope): string[] {
   const followed = [logs.state, ...logs.all()].map(({ partition }) => partition.client.topic);
-  const topics = [...new Set([...app.topics.keys(), ...followed])];
-  const copies = copiesAside(topics.filter((it) => !except.includes(it)));
+  return [...new Set([...app.topics.keys(), ...followed])].filter((it) => !except.includes(it));
+}
+
+async function copiesOf(services: Services, scope: ErasedScope): Promise<readonly string[]> {
+  const { storeWaits, copiesAside } = services;
+  if (copiesAside === undefined) return [];
+  const copies = copiesAside(topicsOf(services, scope));
   await storeWaits.unlessDiskHangs(copies);
   return copies;
 }

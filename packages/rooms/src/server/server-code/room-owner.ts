@@ -12,7 +12,7 @@ import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { beginInDatabases, type Remaining } from '../erasure/databases.ts';
 import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
 import { eraseEvent, type Erased } from '../erasure/erase-event.ts';
-import type { EraseStores } from '../erasure/stores.ts';
+import type { EraseStores, Unreached } from '../erasure/stores.ts';
 import {
   reasonToStop,
   type EventErasure,
@@ -113,13 +113,13 @@ export function roomOwner(
       const result = await erase(request);
       if (!result.isFound) return result;
       const { room } = request;
-      const copies = await eraseStores({ room, isOfEvent: true });
+      const unreached = await eraseStores({ room, isOfEvent: true });
       // An event of the log was not rejected, but it may still wait for another log.
       const { waiting } = await beginInDatabases(services, {
         room,
         topic: splitName(request.topic)[0],
       });
-      return despite(copies, waiting, result);
+      return despite(unreached, waiting, result);
     },
     finish: atRoom(services, 'finish erasure', async (erasure) => {
       const { otherTopics } = services;
@@ -141,12 +141,16 @@ export function roomOwner(
   };
 }
 
-const despite = <Result>(
-  copies: readonly string[],
-  remaining: readonly Remaining[],
+function despite<Result>(
+  unreached: Unreached,
+  inDatabases: readonly Remaining[],
   result: Result,
-): Result => ({
-  ...result,
-  ...(copies.length > 0 && { isErased: false, copies }),
-  ...(remaining.length > 0 && { isErased: false, remaining }),
-});
+): Result {
+  const { copies } = unreached;
+  const remaining = [...unreached.remaining, ...inDatabases];
+  return {
+    ...result,
+    ...(copies.length > 0 && { isErased: false, copies }),
+    ...(remaining.length > 0 && { isErased: false, remaining }),
+  };
+}

@@ -10,7 +10,7 @@ import {
   type Input,
 } from '@odradek/protocol';
 import type { ConfigDescription } from '../../../config/index.ts';
-import { describeRestore } from '../../../config/describe-restore.ts';
+import { COPIES_KEY, describeCopies, describeRestore } from '../../../config/describe-folder.ts';
 import type { ConfigResource } from '../../../controller/controller.ts';
 import { refuse, type Decision } from '../../../controller/outcome.ts';
 import { DESCRIBED_GROUP_CONFIGS_MAX } from '../../../limits.ts';
@@ -29,15 +29,34 @@ export const describeConfigs = handler({
   notes: 'Supports topics, groups, this broker, and the cluster-wide defaults for brokers.',
   handle(broker, { resources, includeSynonyms, includeDocumentation }) {
     let groupCount = 0;
-    return {
+    const answer = (copies?: CopiesByTopic): { results: Result[] } => ({
       results: resources.map((requested) =>
         requested.resourceType === ResourceType.GROUP && ++groupCount > DESCRIBED_GROUP_CONFIGS_MAX
           ? oneGroupTooMany(requested)
-          : describeResource(broker, requested, includeSynonyms, includeDocumentation),
+          : describeResource(broker, requested, includeSynonyms, includeDocumentation, copies),
       ),
-    };
+    });
+    const topics = resources
+      .filter(
+        (it) =>
+          it.configurationKeys?.includes(COPIES_KEY) && broker.image.topics.has(it.resourceName),
+      )
+      .map((it) => it.resourceName);
+    const { copiesAside } = broker;
+    return copiesAside && topics.length > 0 ? copiesOf(topics, copiesAside).then(answer) : answer();
   },
 });
+
+type CopiesByTopic = ReadonlyMap<string, readonly string[] | null>;
+
+async function copiesOf(
+  topics: readonly string[],
+  find: (topic: string) => Promise<readonly string[]>,
+): Promise<CopiesByTopic> {
+  const copies = new Map<string, readonly string[] | null>();
+  for (const topic of new Set(topics)) copies.set(topic, await find(topic).catch(() => null));
+  return copies;
+}
 
 const oneGroupTooMany = ({ resourceType, resourceName }: Requested): Result => ({
   errorCode: ErrorCode.INVALID_REQUEST,
@@ -53,6 +72,7 @@ export const describeResource = (
   requested: Requested,
   withSynonyms: boolean,
   withDocumentation: boolean,
+  copies?: CopiesByTopic,
 ): Result => {
   const { resourceType, resourceName } = requested;
   const found = describable(broker, findResource(broker, resourceType, resourceName));
@@ -70,7 +90,7 @@ export const describeResource = (
     errorMessage: null,
     resourceType,
     resourceName,
-    configs: descriptionsOf(broker, found.value, requested.configurationKeys).map((it) => ({
+    configs: descriptionsOf(broker, found.value, requested.configurationKeys, copies).map((it) => ({
       name: it.name,
       value: it.value,
       readOnly: it.isReadOnly,
@@ -105,6 +125,7 @@ const descriptionsOf = (
   { settings, restoredMs }: ConfiguredBroker,
   resource: ConfigResource,
   requested: readonly string[] | null,
+  copies: CopiesByTopic | undefined,
 ): readonly ConfigDescription[] => {
   // An empty list requests all keys, like null.
   const names = requested === null || requested.length === 0 ? null : requested;
@@ -112,6 +133,7 @@ const descriptionsOf = (
     return [
       ...settings.describeTopic(resource.topic, undefined, names),
       ...describeRestore(restoredMs, names),
+      ...describeCopies(names?.includes(COPIES_KEY) ? copies?.get(resource.topic) : undefined),
     ];
   if (resource.kind === 'group') return settings.describeGroup(resource.groupId, names);
   return resource.node === 'default'
