@@ -24,8 +24,8 @@ async function startBroker(): Promise<string> {
 }
 
 /** Starts a broker, and a gateway that reaches it through this kind of client. */
-async function gatewayOver(Client: typeof Cluster): Promise<RunningGateway> {
-  const bootstrap = parseBrokers(await startBroker());
+async function gatewayOver(Client: typeof Cluster, broker?: string): Promise<RunningGateway> {
+  const bootstrap = parseBrokers(broker ?? (await startBroker()));
   const gateway = await startGateway({
     entries: [{ key: 'listeners', value: 'PLAINTEXT://127.0.0.1:0', origin: 'test' }],
     logger: quietLogger('the gateway in this process'),
@@ -157,8 +157,10 @@ const limited = <In, Out>(api: Api<In, Out>): Api<In, Out> => ({
 });
 
 describe('a gateway to a cluster without topic ids', () => {
-  async function setUp(): Promise<{ readonly bus: Bus; readonly gateway: RunningGateway }> {
-    const gateway = await gatewayOver(OldCluster);
+  async function setUp(
+    broker?: string,
+  ): Promise<{ readonly bus: Bus; readonly gateway: RunningGateway }> {
+    const gateway = await gatewayOver(OldCluster, broker);
     const bus = await busTo(addressOf(gateway));
     await bus.admin.createTopic({ name: 'words' });
     await bus.send(words, { value: 'one' });
@@ -185,6 +187,17 @@ describe('a gateway to a cluster without topic ids', () => {
     await later.admin.createTopic({ name: 'words' });
     await later.send(words, { value: 'new' });
     expect(await valuesOf(later)).toEqual(['new']);
+  });
+
+  it('does not serve them either if the topic was replaced without the gateway', async () => {
+    const broker = await startBroker();
+    const { bus, gateway } = await setUp(broker);
+    expect(await valuesOf(bus)).toEqual(['one']);
+    const direct = await busTo(broker);
+    await direct.admin.deleteTopic('words');
+    await direct.admin.createTopic({ name: 'words' });
+    await direct.send(words, { value: 'new' });
+    expect(await valuesOf(await busTo(addressOf(gateway)))).toEqual(['new']);
   });
 
   it('invents no ids for clients, so a mirror says what is missing', async () => {

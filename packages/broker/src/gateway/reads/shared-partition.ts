@@ -8,6 +8,7 @@ import { ErrorCode, type Uuid } from '@odradek/protocol';
 import { unavailableRead, type PartitionRead, type ReadWatcher } from '@odradek/replication';
 import type { ReadablePartition } from '../../fetch/gather.ts';
 import type { WaitingConnections } from '../connection-names.ts';
+import { isLocalId } from '../known-cluster.ts';
 import { chunkOf, epochBefore, partOf, type Chunk } from './chunk.ts';
 import type {
   ClusterReader,
@@ -149,8 +150,9 @@ export class SharedPartition implements ReadablePartition {
   /** Removes records that the log may no longer have. */
   forgetOld(): void {
     const { clock, cache } = this.#parts;
-    if (this.#tailOffset !== undefined || clock.monotonicMs() - this.#confirmedMs < FRESH_MS)
-      return;
+    // Without topic ids, only a fetch that waits at the leader notices that a topic is deleted and created again.
+    const freshMs = isLocalId(this.topicId) ? 0 : FRESH_MS;
+    if (this.#tailOffset !== undefined || clock.monotonicMs() - this.#confirmedMs < freshMs) return;
     for (const chunk of this.#chunks) cache.remove(chunk);
     this.#chunks = [];
   }
