@@ -11,3 +11,6 @@ export const CLEANUP_KEYS: readonly string[] = [
   'retention.bytes',
   'retention.ms',
 ];
+
+/** Readers may see it, too. Earlier releases refuse their whole request if it names this key. */
+export const ERASE_KEY = 'odradek.erase.request';

@@ -22,7 +22,7 @@ async function markDeleted(world: MirrorWorld, key: string): Promise<void> {
   });
 }
 
-it('a mirror copies a log with erased records, and erases its own only with its own setting', async () => {
+it('a mirror copies a log with erased records, and erases its own as the source does', async () => {
   const world = await MirrorWorld.start();
   await world.createTopic('chat', ERASING);
   await world.write('chat', 'a=1', 'a=2', 'b=1 a=3', 'c=1');
@@ -33,10 +33,6 @@ it('a mirror copies a log with erased records, and erases its own only with its 
   expect(await copy()).toEqual(['b=1', 'c=1', 'a|']);
 
   await markDeleted(world, 'b|');
-  await world.pass(5_000);
-  expect(await copy()).toEqual(['b=1', 'c=1', 'a|', 'b|']);
-
-  await world.configure(world.device, 'chat', ERASING);
   await world.until(async () => !(await copy()).includes('b=1'));
   await world.restartDevice();
   await world.write('chat', 'c=2');
@@ -45,4 +41,17 @@ it('a mirror copies a log with erased records, and erases its own only with its 
   expect(await copy()).toEqual(['c=1', 'a|', 'b|', 'c=2']);
   expect(world.device.broker.image.topicConfigs.get('chat')).toMatchObject(ERASING);
   expect(world.notices).toEqual([]);
+});
+
+it('a mirror erases what it has copied before its source began to erase', async () => {
+  const world = await MirrorWorld.start();
+  await world.createTopic('chat');
+  await world.write('chat', 'a=1', 'b=1');
+  world.follow();
+  await world.untilCurrent('chat');
+  await world.configure(world.server, 'chat', ERASING);
+  await markDeleted(world, 'a|');
+  await world.pass(70_000);
+  await world.until(async () => !(await world.records(world.device, 'chat')).includes('a=1'));
+  expect(await world.records(world.device, 'chat')).toEqual(['b=1', 'a|']);
 });

@@ -2,7 +2,7 @@
  * A mirror is a local copy of a topic from another cluster. This module builds the topic configuration of a mirror,
  * which inherits some settings from the source topic.
  */
-import { CLEANUP_KEYS } from '../config/cleanup-keys.ts';
+import { CLEANUP_KEYS, ERASE_KEY } from '../config/cleanup-keys.ts';
 import type { ConfigNode } from '../metadata/nodes.ts';
 import type { MirrorSource } from './mirror-source.ts';
 
@@ -29,8 +29,12 @@ export const readSourceConfig = async (
   topic: string,
   isStandby = false,
 ): Promise<SourceConfig> => {
-  const all = isStandby && (await source.topicConfig(topic, [...CLEANUP_KEYS, ...PRODUCER_KEYS]));
-  return all && all.size > 0 ? all : source.topicConfig(topic, CLEANUP_KEYS);
+  const ofReaders = [...CLEANUP_KEYS, ERASE_KEY];
+  for (const keys of isStandby ? [[...ofReaders, ...PRODUCER_KEYS], ofReaders] : [ofReaders]) {
+    const config = await source.topicConfig(topic, keys);
+    if (config.size > 0) return config;
+  }
+  return source.topicConfig(topic, CLEANUP_KEYS);
 };
 
 /**
@@ -47,6 +51,8 @@ export const mirrorConfig = (
     ? [...CLEANUP_KEYS, ...PRODUCER_KEYS]
     : CLEANUP_KEYS.filter((it) => it !== 'retention.bytes');
   const copied = Object.fromEntries([...source].filter(([key]) => keys.some((it) => it === key)));
+  // Each erasure changes the source's value, but any value has the same effect.
+  if ((source.get(ERASE_KEY) ?? '-1') !== '-1') copied[ERASE_KEY] = '1';
   return { ...copied, 'retention.ms': retentionOf(isStandby ? source : undefined, windowMs) };
 };
 

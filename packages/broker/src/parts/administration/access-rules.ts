@@ -1,5 +1,5 @@
 /** The rights that the APIs of this part need. */
-import { CLEANUP_KEYS } from '../../config/cleanup-keys.ts';
+import { CLEANUP_KEYS, ERASE_KEY } from '../../config/cleanup-keys.ts';
 import { onTopics } from '../security/access/common-rules.ts';
 import { operationsOnCluster, operationsOnTopics } from '../security/access/operations-rule.ts';
 import {
@@ -30,7 +30,7 @@ const configured: ResourceOf = (part) => {
 const onConfigs = (operation: Operation, answered: string, resourceOf = configured): AccessRule =>
   onTopics(operation, ['resources', answered], { resourceOf });
 
-/** Unlike in Kafka, the right to read a topic is enough for a request that names only its `CLEANUP_KEYS`. */
+/** Unlike in Kafka, the right to read a topic is enough for a request that names only the keys in cleanup-keys.ts. */
 const described: ResourceOf = (part, call, request) => {
   const resource = configured(part, call, request);
   const keys = (part as { readonly configurationKeys: readonly string[] | null }).configurationKeys;
@@ -39,7 +39,7 @@ const described: ResourceOf = (part, call, request) => {
     resource.type === TOPIC &&
     keys !== null &&
     keys.length > 0 &&
-    keys.every((key) => CLEANUP_KEYS.includes(key));
+    keys.every((key) => CLEANUP_KEYS.includes(key) || key === ERASE_KEY);
   return isForReaders && call.mayDo(READ, resource) ? undefined : resource;
 };
 
