@@ -111,6 +111,52 @@ it('a proxy that passes on all paths does not let the users of an app join as br
   expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
 });
 
+const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
+it.runIf(process.platform === 'linux').each([
+  ['the pages of an app', true, {}, 503],
+  [
+    "pages that speak Kafka's protocol under ACLs",
+    false,
+    {
+      'authorizer.class.name': AUTHORIZER,
+      'odradek.websocket.allowed.origins': 'https://app.test',
+    },
+    503,
+  ],
+  ['no pages', false, {}, 101],
+])('a stranger at a listener for brokers that serves %s', async (_, hasApp, config, status) => {
+  const app = defineApp({
+    topics: [topic('tasks', { keep: 'latest' })],
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { all: { read: () => true } },
+  });
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const voters = ports.map((port, index) => `${index + 1}@localhost:${port}`).join();
+  await Promise.all(
+    ports.map((port, index) =>
+      start({
+        ...(hasApp && { app }),
+        config: {
+          ...config,
+          'node.id': String(index + 1),
+          'controller.quorum.voters': voters,
+          listeners: `PLAINTEXT://127.0.0.1:0,WS://0.0.0.0:${port}`,
+        },
+      }),
+    ),
+  );
+  const socket = new WebSocket(`ws://127.0.0.1:${ports[0]}/peer`, { localAddress: '127.0.0.9' });
+  socket.on('error', () => {});
+  const [response] = await Promise.race([
+    once(socket, 'upgrade'),
+    once(socket, 'unexpected-response').then(([, answer]) => [answer]),
+  ]);
+  socket.terminate();
+  expect(response.statusCode).toBe(status);
+  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
+});
+
 it('a listener on all interfaces does not serve a page whose name was pointed at it', async () => {
   const { addresses } = await start({
     config: {

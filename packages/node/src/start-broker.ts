@@ -32,6 +32,7 @@ import {
 import { localConnection } from './local-connection.ts';
 import { linkRunners } from './links/link-runners.ts';
 import { copiesAside } from './copies-aside.ts';
+import { memberCheckOf } from './own-cluster/member-addresses.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
@@ -99,8 +100,11 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
     if (!broker.isMember) await broker.recover();
     const shared = { broker, clock, logger, buffers, certificates, entrances, monitor };
+    const checkMember = memberCheckOf(parsed, entrances, broker, clock);
     for (const config of parsed.listeners)
-      listeners.push(await openListener({ ...shared, config, amqp, rooms, peerClients }));
+      listeners.push(
+        await openListener({ ...shared, config, amqp, rooms, peerClients, checkMember }),
+      );
     if (broker.isMember) {
       tree = await zookeeper?.open(listeners);
       await broker.recover(listeners.map((it) => it.advertised));

@@ -43,12 +43,15 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
     onConnection: (connection) => listener.amqp!.accept(connection, listener.config.name),
   }),
   peer(listener) {
-    const { broker, config, tls, certificateOfBroker, logger } = listener;
+    const { broker, config, tls, certificateOfBroker, checkMember, logger } = listener;
     const settings = broker.settings.ofListener(config.name);
     const acceptsPages = acceptsTokensOfPages(config, settings['sasl.enabled.mechanisms']);
     return {
       ...forBrokers({ logger }),
       allowedOrigins: settings['odradek.peer.allowed.origins'],
+      ...(checkMember && {
+        pace: (socket, proceed) => void checkMember(socket.remoteAddress ?? '').then(proceed),
+      }),
       certificateOf(socket, { headers }) {
         if (comesLikePage(listener, headers)) return THROUGH_PROXY;
         const certificate = certificateOfBroker(socket);
