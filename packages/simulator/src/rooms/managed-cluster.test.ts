@@ -83,7 +83,7 @@ it('passes on presence, rechecks and records although messages must be small', a
   await world.until(() => bob.all('denied').length === 1, 1000);
 });
 
-it('warns of each signal that is too large for the other servers', async () => {
+it('tells the page of each signal and presence that is too large for the other servers', async () => {
   const lines: string[] = [];
   const { world, open } = await startUserWorld({
     servers: 2,
@@ -103,6 +103,13 @@ it('warns of each signal that is too large for the other servers', async () => {
     await world.wait(11_000);
     expect(lines.filter((line) => line.includes('miss a signal'))).toHaveLength(count);
   }
+  const far = world.servers[1]!.server!.room(ROOM);
+  expect(far.members()).toHaveLength(2);
+  ann.send({ type: 'presence', room: ROOM, state: JSON.stringify('x'.repeat(4000)) });
+  await world.until(() => far.members().length === 1, 5000);
+  expect(ann.all('dropped')).toMatchObject(
+    ['signal', 'signal', 'presence'].map((what) => ({ what, errorName: 'TooLarge' })),
+  );
 });
 
 it.each([1, 2, 3])(

@@ -4,6 +4,7 @@ import { problemOfJson } from '../../records/json.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, FromServer, MessageOf } from '../../wire/messages.ts';
 import { costOf } from '../presence/news.ts';
+import type { OnUnsent } from '../presence/presence.ts';
 import { whyRefused } from '../users/rule-evaluator.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
@@ -12,6 +13,8 @@ import type { SavedPresence } from './saved-page.ts';
 /** Of the page's own signals that wait for a rule. */
 const UNDECIDED_MAX = 128;
 export const TOO_MANY_SIGNALS = 'you send more signals a second than the app allows';
+const NOT_PASSED_ON =
+  'pages at other servers do not get it, because the cluster does not take so large a message';
 
 type Dropped = Exclude<MessageOf<FromServer, 'dropped'>, { what: 'load' }>;
 
@@ -36,6 +39,7 @@ export class PagePresence {
   readonly #states = new Map<string, { readonly membership: Membership; readonly state: string }>();
   readonly #deciding = new Map<string, Promise<void>>();
   #undecided = 0;
+  #onUnsent: OnUnsent | undefined;
 
   constructor(page: Page) {
     this.#page = page;
@@ -141,14 +145,22 @@ export class PagePresence {
       );
     if (reason !== undefined) drop(this.#page, room, 'signal', 'NotAllowed', reason);
     else
-      services.presence.signal({
-        type: 'signal',
-        room,
-        member: memberId,
-        user: publicUser,
-        name,
-        data,
-      });
+      services.presence.signal(
+        {
+          type: 'signal',
+          room,
+          member: memberId,
+          user: publicUser,
+          name,
+          data,
+        },
+        this.#reporter(),
+      );
+  }
+
+  #reporter(): OnUnsent {
+    return (this.#onUnsent ??= (room, what) =>
+      drop(this.#page, room, what, 'TooLarge', NOT_PASSED_ON));
   }
 
   #show(room: string): void {
@@ -157,11 +169,16 @@ export class PagePresence {
     if (wanted === undefined) return services.presence.set(room, memberId, null);
     if (wanted.membership.state !== 'granted' && wanted.membership.state !== 'dormant') return;
     if (services.app.rulesOf(room)!.presence)
-      return services.presence.set(room, memberId, {
-        id: memberId,
-        user: publicUser,
-        state: wanted.state,
-      });
+      return services.presence.set(
+        room,
+        memberId,
+        {
+          id: memberId,
+          user: publicUser,
+          state: wanted.state,
+        },
+        this.#reporter(),
+      );
     this.#clearState(room);
     drop(this.#page, room, 'presence', 'NotAllowed', 'the app has no presence in this room');
   }

@@ -21,10 +21,15 @@ const CHARACTERS_MAX = 96 * 1024;
 const SIGNAL_AGE_MS_MAX = 5000;
 /** Of the signals of all rooms that wait for their next round. */
 const GATHERED_BYTES_MAX = 8 * 1024 * 1024;
+/** The senders of shorter presences are not remembered, which spares the usual ones that work. */
+const SURELY_SENT_CHARACTERS = 128;
 const TOO_LARGE =
   "other servers do not see a member: its presence is too large for the control topic's max.message.bytes";
 const SIGNAL_DROPPED =
   "other servers miss a signal: the waiting signals are too large for one message, or for the control topic's max.message.bytes";
+
+/** Tells a page that other servers do not get its presence or signal. */
+export type OnUnsent = (room: string, what: 'presence' | 'signal') => void;
 
 export interface PresenceServices {
   readonly clock: Clock;
@@ -65,6 +70,8 @@ export class Presence {
   readonly #own = new Map<string, Change>();
   readonly #unsent = new Map<string, Change>();
   readonly #resend = new Set<string>();
+  /** By the own members, and by the signals that are meant for other servers. */
+  readonly #senders = new WeakMap<MemberState | Signal, OnUnsent>();
   #signals: { readonly signal: Signal; readonly atMs: number; readonly size: number }[] = [];
   #signalCharacters = 0;
   readonly #isSharing: boolean;
@@ -111,20 +118,23 @@ export class Presence {
   }
 
   /** Shows, changes or removes a member of this server. */
-  set(room: string, id: string, member: MemberState | null): void {
+  set(room: string, id: string, member: MemberState | null, onUnsent?: OnUnsent): void {
     const change: Change = [room, id, member];
     const before = this.#own.get(keyOf(change))?.[2];
     if (before?.state === member?.state) return;
     this.#apply(change, this.#own);
+    if (member && onUnsent && member.state.length > SURELY_SENT_CHARACTERS)
+      this.#senders.set(member, onUnsent);
     if (!this.hasPeers) return;
     if (before && member && !this.#hasListeners) return void this.#later.set(keyOf(change), 1);
     this.#unsent.set(keyOf(change), change);
     this.#channel.send();
   }
 
-  signal(signal: Signal): void {
+  signal(signal: Signal, onUnsent?: OnUnsent): void {
     this.#pass(signal);
     if (!this.#hasListeners) return;
+    if (onUnsent) this.#senders.set(signal, onUnsent);
     const size = JSON.stringify(signal).length;
     this.#signals.push({ signal, atMs: this.#clock.monotonicMs(), size });
     this.#signalCharacters += size;
@@ -142,11 +152,12 @@ export class Presence {
     this.#signalCharacters = 0;
     this.#signals = this.#signals
       .toReversed()
-      .filter(({ signal: { member, room, name }, size }) => {
+      .filter(({ signal, size }) => {
+        const { member, room, name } = signal;
         const kind = `${member}|${room}|${name}`;
         if (seen.has(kind)) return false;
         if (this.#signalCharacters + size > charactersMax) {
-          this.#warnings.warn(SIGNAL_DROPPED, { room });
+          this.#dropSignal(signal);
           return false;
         }
         seen.add(kind);
@@ -154,6 +165,11 @@ export class Presence {
         return true;
       })
       .toReversed();
+  }
+
+  #dropSignal(signal: Signal): void {
+    this.#warnings.warn(SIGNAL_DROPPED, { room: signal.room });
+    this.#senders.get(signal)?.(signal.room, 'signal');
   }
 
   #collect(charactersMax: number): Fields {
@@ -164,9 +180,17 @@ export class Presence {
     let characters = 0;
     for (const [key, change] of this.#unsent) {
       const { length } = JSON.stringify(change);
-      if (length > charactersMax)
-        this.#warnings.warn(TOO_LARGE, { room: change[0], characters: length });
-      else if ((characters += length) > charactersMax) break;
+      const [room, id, member] = change;
+      if (length > charactersMax) {
+        this.#warnings.warn(TOO_LARGE, { room, characters: length });
+        if (member) {
+          this.#senders.get(member)?.(room, 'presence');
+          // The others would go on showing its earlier state. This loop visits the new entry, too.
+          this.#unsent.delete(key);
+          this.#unsent.set(key, [room, id, null]);
+          continue;
+        }
+      } else if ((characters += length) > charactersMax) break;
       else members.push(change);
       this.#unsent.delete(key);
     }
@@ -189,7 +213,7 @@ export class Presence {
   }
 
   #takeBack({ members = [], signals = [], resend = [], wasAlone = false }: Fields): void {
-    for (const { room } of signals) this.#warnings.warn(SIGNAL_DROPPED, { room });
+    for (const signal of signals) this.#dropSignal(signal);
     for (const change of members)
       if (!this.#unsent.has(keyOf(change))) this.#unsent.set(keyOf(change), change);
     for (const server of resend) this.#resend.add(server);
