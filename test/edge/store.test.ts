@@ -1,5 +1,5 @@
 /** Tests in virtual time what the store of rooms costs and keeps in an object that sleeps. */
-import { topic } from '@odradek/client';
+import { readTopic, topic } from '@odradek/client';
 import { mutation } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import { openRoomData } from '@odradek/rooms/operator';
@@ -173,4 +173,33 @@ it('leaves its last space to deletions instead of building an index', async () =
   ballast.bytes = 0;
   await object.result(object.server.rooms.room('b').delete());
   expect(await sorted()).toHaveLength(1);
+});
+
+it('says so if the store cannot be built for lack of space, and lets rooms be exported and deleted', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  const ballast = withBallast(object);
+  const room = (name: string) => object.server.rooms.room(name);
+  const text = 'x'.repeat(200_000);
+  const rows = Array.from('aaaaaaaaaaaabc', (name, at) => put(object, name, `${at}`, text));
+  await visit(object, Promise.all(rows));
+  object.storage.sql.exec("DELETE FROM odradek_files WHERE name = '~derived/store'");
+  ballast.bytes = 9.8e9 - object.storage.sql.databaseSize! - 500_000;
+
+  const tooFull = 'the storage is too full for the store of this topic';
+  await expect(object.result(room('b').count('tasks'))).rejects.toThrow(tooFull);
+  await expect(object.result(object.server.rooms.eraseAuthor('ann'))).rejects.toThrow(tooFull);
+  const bus = await object.result(object.server.rooms.connect());
+  const range = { topic: 'tasks', from: { at: 'earliest' }, until: { at: 'latest' } } as const;
+  const exportAll = async (): Promise<number> => {
+    let count = 0;
+    for await (const records of readTopic(bus.cluster, range)) count += records.length;
+    return count;
+  };
+  expect(await object.result(exportAll())).toBe(14);
+  await object.result(bus.close());
+
+  await expect(object.result(room('c').delete())).rejects.toThrow(tooFull);
+  expect(await object.result(room('a').delete())).toEqual({ isErased: true });
+  const counts = Array.from('abc', (name) => room(name).count('tasks'));
+  expect(await object.result(Promise.all(counts))).toEqual([0, 1, 0]);
 });

@@ -72,6 +72,8 @@ export const EDGE_BUDGETS = {
   indexQuotaBytes: 9.7e9,
   /** The store follows the log, so it needs more than `quota`. It too must leave room for a start. */
   storeQuotaBytes: 9.8e9,
+  /** The object cannot start without the store of the state topic, so that one may take more. */
+  stateStoreReserveBytes: 0.05e9,
   /** With an app, the room server enforces `quota`. A deletion is a record, too, so the log takes more. */
   appLogQuotaBytes: 9.9e9,
   /** `memoryBytes` of the host of each kind of actors. */

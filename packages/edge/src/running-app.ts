@@ -6,7 +6,7 @@ import { runUpkeep } from '@odradek/broker/upkeep';
 import { Admin, Cluster } from '@odradek/client';
 import { createHttpHandler, type HttpHandler, type Identification } from '@odradek/http';
 import type { BlobStore, Connection } from '@odradek/ports';
-import { startRoomServer, type RoomServer } from '@odradek/rooms/server';
+import { startRoomServer, stateTopicOf, type RoomServer } from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
 import { forgetFailedAlarms } from './alarm-retries.ts';
@@ -162,12 +162,15 @@ export class RunningApp implements Wakeful {
     const volume = openDurableObjectVolume(state.storage, { folder: '~derived' });
     this.#stops.push(() => volume.close());
     const storedBytes = (): number => state.storage.sql.databaseSize ?? 0;
+    const stateStore = `${stateTopicOf(identification.app.name)}-0`;
     const server = (this.rooms = startRoomServer({
       app: identification.app,
       cluster: this.#clusterOf('odradek-rooms'),
       localBroker: localBrokerOf(broker),
       stores: openStores({
-        engine: openObjectEngine(state.storage, EDGE_BUDGETS.storeQuotaBytes),
+        engine: openObjectEngine(state.storage, EDGE_BUDGETS.storeQuotaBytes, (name) =>
+          name === stateStore ? EDGE_BUDGETS.stateStoreReserveBytes : 0,
+        ),
         oldIndexes: { volume, crc32c },
         clock,
         random,

@@ -1,7 +1,7 @@
 /** Keeps the store of rooms in the object's own SQLite (docs/internals/edge.md#the-store-of-rooms). */
 import { assertFileName } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
-import { DamagedStore, SCAN_BYTES } from '@odradek/rooms/store';
+import { DamagedStore, NoSpaceForStore, SCAN_BYTES } from '@odradek/rooms/store';
 import type { Engine, Entry, Put, Scan, Table } from '@odradek/rooms/store';
 import type { DurableObjectStorageLike } from '@odradek/storage/durable-object';
 
@@ -22,8 +22,13 @@ type Row = Readonly<Record<string, unknown>>;
 /**
  * @param storage - a volume must have been opened on it before
  * @param quotaBytes - a write fails if it makes the whole database grow beyond this
+ * @param reserveOf - by how many bytes the store with this name may exceed the quota
  */
-export function openObjectEngine(storage: DurableObjectStorageLike, quotaBytes: number): Engine {
+export function openObjectEngine(
+  storage: DurableObjectStorageLike,
+  quotaBytes: number,
+  reserveOf: (name: string) => number = () => 0,
+): Engine {
   const query = `SELECT name FROM sqlite_master WHERE name GLOB '${PREFIX}*'`;
   const schema = (): string[] =>
     Array.from(storage.sql.exec(query).toArray(), ({ name }) => String(name).split('/')[1]!);
@@ -32,7 +37,7 @@ export function openObjectEngine(storage: DurableObjectStorageLike, quotaBytes: 
     async open(name) {
       const id = idOf(name);
       const parts = found.filter((each) => each === id).length;
-      const table = new ObjectTable(storage, id, quotaBytes, parts > 0);
+      const table = new ObjectTable(storage, id, quotaBytes + reserveOf(name), parts > 0);
       // An export can have left out one of the two tables, or the trigger.
       if (parts < 3) await table.clear();
       return table;
@@ -104,7 +109,9 @@ class ObjectTable implements Table {
       this.#run('INSERT OR IGNORE INTO odradek_files VALUES (?, 0)', ROLLBACK_FILE);
       for (const [key, value] of puts) this.#put(key, value);
       if ((sql.databaseSize ?? 0) > limitBytes)
-        throw new Error("the object's storage is full: it has no room for the store of rooms");
+        throw new NoSpaceForStore(
+          "the object's storage is full: it has no room for the store of rooms",
+        );
     });
     this.#exists = true;
   }

@@ -3,6 +3,7 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import { eraseFilesOfRoom } from './attachments.ts';
 import { listFilesOfRoom, listIndexedFiles } from './listed-files.ts';
 import { lacksItsFiles, postpone } from './postponed-files.ts';
+import { makeSpace } from './make-space.ts';
 import { removeActor } from './remove-actor.ts';
 import type { Services } from '../services.ts';
 import { eraseOlder } from './single-records.ts';
@@ -57,6 +58,7 @@ export async function finishDeletion(
     const end = ends.find((it) => it.topic === client.topic && it.topicId === topicId);
     // The topic is newer than the deletion. Or it was created again, and a store that was loading has just noticed.
     if (end === undefined && isLate) return true;
+    if (services.whyFull && !isLate) await makeSpace(log.partition, room);
     if (services.files && log !== services.logs.state)
       await listIndexedFiles(services, log.partition, room, end?.offset);
     return deleteIn(services, log, room, end?.offset, isLate);

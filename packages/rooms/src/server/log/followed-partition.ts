@@ -9,7 +9,7 @@ import { TopicSeals } from '@odradek/protocol/seal';
 import { joinName } from '../../queries/tables.ts';
 import type { IndexedTable } from '../../store/state/index-entries.ts';
 import type { Scanned } from '../../store/state/indexes.ts';
-import { DamagedStore } from '../../store/engine/port.ts';
+import { DamagedStore, NoSpaceForStore } from '../../store/engine/port.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { StoreRetired } from '../../store/table/buffered-table.ts';
 import { BrokenInvariantError } from '../invariants.ts';
@@ -26,11 +26,15 @@ import { RecordReader } from './record-reader.ts';
 import { RecordRouter, type RoomListener, type RouterOptions } from './record-router.ts';
 import { remainsOf } from './remains.ts';
 import { StoreCheck } from './store-check.ts';
-import { StoreKeeper, type KeeperOptions } from './store-keeper.ts';
+import { FULL, StoreKeeper, type KeeperOptions } from './store-keeper.ts';
 
 const RETRY_MS_MAX = 2000;
 /** Far below the day after which a broker forgets a producer, and would accept an outdated sequence number. */
 const SILENCE_MS_MAX = 60_000;
+/** Callers that try again at once must not spin. */
+const NO_SPACE_PAUSE_MS = 1000;
+const NO_SPACE =
+  'the storage is too full for the store of this topic. Delete rooms until it fits: export and deletion still work (docs/reference/edge.md#a-full-object)';
 const CLOCK_SKEW_MS_MAX = 5000;
 const FAILURES_BEFORE_WARNING = 5;
 /** The store pauses between its attempts, so that these take about ten seconds. */
@@ -213,6 +217,13 @@ export class FollowedPartition {
     return this.#life.isFailing ? this.#lastError : this.#options.store.writeError;
   }
 
+  /** Whether the store has stopped following the log until something is deleted there. */
+  get lacksSpace(): boolean {
+    return (
+      this.#options.store.writeError instanceof NoSpaceForStore && this.#life.holds.includes(FULL)
+    );
+  }
+
   /** Makes writes wait until the result is called. Each hold needs a reason of its own. */
   holdWrites(reason: string): () => void {
     this.#life.send({ type: 'writes.held', reason });
@@ -274,16 +285,22 @@ export class FollowedPartition {
     const isReached = (): boolean => this.#life.hasCaughtUp && this.nextOffset >= end;
     // A rebuild, an import or a conversion can take longer.
     const progress = (): number => this.nextOffset + this.buildSteps;
-    for (
-      let from = progress();
-      !(await this.changes.until(isReached, SILENCE_MS_MAX));
-      from = progress()
-    )
-      if (progress() === from && !this.#life.isLoading)
+    do {
+      const from = progress();
+      if (this.lacksSpace && !isReached()) {
+        await this.changes.pause(NO_SPACE_PAUSE_MS);
+        if (this.lacksSpace) throw this.client.error(ErrorCode.KAFKA_STORAGE_ERROR, NO_SPACE);
+      }
+      const hasEnded = await this.changes.until(
+        () => isReached() || this.lacksSpace,
+        SILENCE_MS_MAX,
+      );
+      if (!hasEnded && progress() === from && !this.#life.isLoading)
         throw this.client.error(
           ErrorCode.REQUEST_TIMED_OUT,
           'the server has not read the latest records',
         );
+    } while (!isReached());
   }
 
   /** Asks the store, at once. A damaged store is built again. */

@@ -10,7 +10,7 @@ import { LOST_RECORDS, type CheckOptions } from './store-check.ts';
 
 /** A server that starts does not wait for a store that takes longer to load, for instance because it is converted. */
 const SHORT_LOAD_MS = 1000;
-const FULL = 'its store cannot be written, and has no memory left';
+export const FULL = 'its store cannot be written, and has no memory left';
 
 export interface KeeperOptions
   extends CheckOptions, Pick<RouterOptions, 'partitionCount' | 'warnings'> {

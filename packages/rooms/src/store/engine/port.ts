@@ -61,3 +61,6 @@ export interface Table {
 export class DamagedStore extends Error {
   override readonly name = 'DamagedStore';
 }
+
+/** A write has failed because the storage that the table shares with the log is full. Only a smaller log makes space. */
+export class NoSpaceForStore extends Error {}
