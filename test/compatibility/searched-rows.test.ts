@@ -10,5 +10,6 @@ it('an erasure goes on where that of an earlier version has ended its search', a
   await unpack(await storedData<StoredFiles>('searched-rows-0a8222b4'), folder.path);
   await using broker = await startBroker({ app: appOf(rooms), dataDir: folder.path, port: 0 });
   const erasure = await changeAndErase(broker, 2, 'blank');
-  expect(erasure).toEqual({ isErased: true, records: 1, remaining: [] });
+  // It also has `compacted` once the stored data is a week old.
+  expect(erasure).toMatchObject({ isErased: true, records: 1, remaining: [] });
 });

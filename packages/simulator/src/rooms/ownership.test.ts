@@ -173,6 +173,16 @@ describe('eraseAuthor', () => {
     await run(admin.alterConfig({ topic: 'cards' }, { 'min.compaction.lag.ms': '1000' }));
     await expect(erase()).rejects.toThrow('compaction');
   });
+
+  it('names the topics in which compaction can have unlinked a row from the user', async () => {
+    const { server, run, admin, put, logged } = await start();
+    await put('bob', 'k', 'what ann has written');
+    await logged();
+    expect(await run(server.eraseAuthor('ann'))).not.toHaveProperty('compacted');
+    await run(admin.alterConfig({ topic: 'cards' }, { 'min.compaction.lag.ms': '1000' }));
+    for (const dryRun of [true, false])
+      expect((await run(server.eraseAuthor('ann', { dryRun }))).compacted).toEqual(['cards']);
+  });
 });
 
 describe.each(['author', 'room'])('isErased of the %s', (kind) => {

@@ -50,6 +50,11 @@ export interface AuthorErasure {
   }[];
   /** The folders with replaced or damaged logs, which you have to delete yourself. `remaining` has them, too. */
   readonly copies?: readonly string[];
+  /**
+   * The topics whose rows are old enough for compaction. If somebody else has rewritten one of the user's rows there, the user's
+   * version may be gone, and the call has then not seen that row. Search these topics by your own fields, such as an owner.
+   */
+  readonly compacted?: readonly string[];
   /** Only in a dry run. If any action is 'unclear', a real run rejects. */
   readonly rows?: readonly (Omit<AuthoredRow, 'value'> & {
     readonly action: 'erase' | 'keep' | 'replace' | 'unclear';

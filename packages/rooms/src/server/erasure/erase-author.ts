@@ -160,9 +160,11 @@ async function eraseAuthor(
     plans.push(await planOf(parts, place, author, policies, upTo));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
+  const compacted = [...new Set(plans.flatMap((it) => (it.mayHaveLostVersions ? it.topic : [])))];
+  const doubts = compacted.length > 0 && { compacted };
   if (options.dryRun) {
     const rows = plans.flatMap((plan) => plan.rows.map(({ row, action }) => ({ ...row, action })));
-    return { isErased: false, records, remaining: [], rows };
+    return { isErased: false, records, remaining: [], rows, ...doubts };
   }
   rejectUnclear(plans);
   const hasFunctions = [...policies.values()].some((policy) => typeof policy === 'function');
@@ -182,6 +184,7 @@ async function eraseAuthor(
       records,
       remaining,
       ...(copies.length > 0 && { copies }),
+      ...doubts,
     };
   });
 }

@@ -7,7 +7,7 @@ import { replacedRowsOf, type ReplacedRows } from './replaced-rows.ts';
 import { RowPlan, type Policies } from './row-plan.ts';
 import { eraseSingle } from './single-records.ts';
 import { inSteps, visitAt } from './steps.ts';
-import { surveyOf, type Survey } from './survey.ts';
+import { mayHaveLostVersions, surveyOf, type Survey } from './survey.ts';
 
 const SMALL_WRITES_PER_STEP = 500;
 
@@ -15,11 +15,12 @@ export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasRe
   readonly rows: readonly Pick<RowPlan, 'row' | 'action'>[];
   /** For each room with records to erase, the keys of all rows that the author has written, or may have (replaced-rows.ts). */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
-  /** A peer of an earlier release leaves out these four. */
+  /** A peer of an earlier release leaves out the rest. */
   readonly newerAt?: Survey['newerAt'];
   readonly edited?: Survey['edited'];
   readonly hasSingles?: boolean;
   readonly replaced?: ReplacedRows;
+  readonly mayHaveLostVersions?: boolean;
 }
 
 export interface PartitionErasure extends InPartition, Policies {
@@ -57,6 +58,7 @@ export async function erasePartition(
     rows: rows.map(({ row, action }) => ({ row, action })),
     keys,
     replaced,
+    mayHaveLostVersions: await mayHaveLostVersions(log.partition),
   });
   if (!isApproved) return undefined;
   const erased = await carryOut(services, survey, rows);

@@ -268,6 +268,25 @@ export function applyVersion(
   return row;
 }
 
+/**
+ * Whether compaction may have removed the only link between a row and an earlier author. It removes a version only for a later one
+ * that is older than the lag.
+ */
+export async function mayHaveLostVersions(partition: FollowedPartition): Promise<boolean> {
+  const { hasRows, logStart, nextOffset, client } = partition;
+  for (let from = logStart; hasRows && from < nextOffset;) {
+    const { records, next } = await readOnward(partition, from);
+    const [first] = records;
+    if (first !== undefined)
+      return (
+        first.timestampMs + (await compactionLagMs(partition)) <=
+        client.cluster.host.clock.wallTimeMs()
+      );
+    from = next;
+  }
+  return false;
+}
+
 async function compactionLagMs({ client }: FollowedPartition): Promise<number> {
   const entries = await new Admin(client.cluster).describeConfig({ topic: client.topic }, [
     LAG_KEY,
