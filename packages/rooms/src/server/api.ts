@@ -16,6 +16,7 @@ import type { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
+import type { BrokersCopies } from './log/brokers-copies.ts';
 import type { ServerRoom } from './server-code/room-api.ts';
 import type { ServerShares, SharesParts } from './peers/shares/server-shares.ts';
 import type { RoomFiles } from './files/access/api.ts';
@@ -159,10 +160,4 @@ export interface RoomServer {
   nextFileSweepMs(): number | undefined;
   /** Says goodbye to the pages, writes the stores, and closes the cluster. */
   close(): Promise<void>;
-}
-
-export interface BrokersCopies {
-  readonly copies: readonly string[];
-  /** The ids of the brokers that may have further ones. */
-  readonly silentBrokers: readonly number[];
 }

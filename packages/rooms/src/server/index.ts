@@ -11,6 +11,7 @@ export { KafkaPort } from './log/kafka-port.ts';
 export { LeaderWatch } from './log/leader-watch.ts';
 export type { BlobsPlace } from './files/labelled-store.ts';
 export type { LogPort } from './log/log-port.ts';
+export type { BrokersCopies } from './log/brokers-copies.ts';
 export type { SavedPage } from './connections/saved-page.ts';
 export { checkUser } from './connections/page-login.ts';
 export { ROOM_METHODS, checkRoomName, nameOfTopic, placeOfCall } from './server-code/room-calls.ts';

@@ -23,7 +23,7 @@ import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
 import type { Calls } from './peers/calls/api.ts';
 import type { Cluster } from '@odradek/client';
-import type { RoomServerOptions } from './api.ts';
+import type { BrokersCopies } from './log/brokers-copies.ts';
 
 export interface Services {
   readonly app: App;
@@ -32,7 +32,7 @@ export interface Services {
   readonly handledTopics: ReadonlySet<string>;
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
-  readonly copiesAtBrokers?: RoomServerOptions['copiesAtBrokers'];
+  readonly copiesAtBrokers?: ((topics: readonly string[]) => Promise<BrokersCopies>) | undefined;
   readonly pageLimits: PageLimits;
   readonly cluster: Cluster;
   readonly clock: Clock;

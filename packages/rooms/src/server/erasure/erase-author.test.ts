@@ -453,7 +453,11 @@ it.each([
     },
   };
   const unfinished = { during: (_: unknown, work: () => unknown) => work() };
-  const eraser = authorEraser(logs.services({ calls }), async () => [], unfinished as never);
+  const eraser = authorEraser(
+    logs.services({ calls }),
+    async () => ({ copies: [], remaining: [] }),
+    unfinished as never,
+  );
   await eraser.erase('bob', options as EraseOptions).catch(() => {});
   await settle();
   expect(answers.map(({ state, result }) => [state, result !== undefined])).toEqual(
