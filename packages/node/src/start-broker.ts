@@ -2,6 +2,7 @@
  * Starts a broker in Node, and opens its data folder and its listeners. A listener accepts either TCP connections or
  * WebSocket connections over HTTP.
  */
+import { basename } from 'node:path';
 import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
@@ -31,6 +32,8 @@ import {
 } from './host.ts';
 import { localConnection } from './local-connection.ts';
 import { linkRunners } from './links/link-runners.ts';
+import { copiesAside } from './copies-aside.ts';
+import { memberCheckOf } from './own-cluster/member-addresses.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
@@ -77,6 +80,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       compression: createNodeCompression(),
       bootId: readBootId(),
       restoredMs: options.memory ? undefined : await restoreTimeOf(dataFolder(parsed.config)),
+      copiesAside: options.memory
+        ? undefined
+        : async (topic) =>
+            (await copiesAside(dataFolder(parsed.config), [topic])).map((it) => basename(it)),
       heapBytes: getHeapStatistics().heap_size_limit,
       whyReadOnly: reserve?.refusalFor,
       inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),
@@ -94,8 +101,11 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
     if (!broker.isMember) await broker.recover();
     const shared = { broker, clock, logger, buffers, certificates, entrances, monitor };
+    const checkMember = memberCheckOf(parsed, entrances, broker, clock);
     for (const config of parsed.listeners)
-      listeners.push(await openListener({ ...shared, config, amqp, rooms, peerClients }));
+      listeners.push(
+        await openListener({ ...shared, config, amqp, rooms, peerClients, checkMember }),
+      );
     if (broker.isMember) {
       tree = await zookeeper?.open(listeners);
       await broker.recover(listeners.map((it) => it.advertised));

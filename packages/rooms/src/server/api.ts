@@ -16,6 +16,7 @@ import type { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
 import type { SavedPage } from './connections/saved-page.ts';
 import type { AuthorErasure, EraseOptions } from './erasure/api.ts';
+import type { BrokersCopies } from './log/brokers-copies.ts';
 import type { ServerRoom } from './server-code/room-api.ts';
 import type { ServerShares, SharesParts } from './peers/shares/server-shares.ts';
 import type { RoomFiles } from './files/access/api.ts';
@@ -50,6 +51,8 @@ export interface RoomServerOptions {
   readonly explainUnmatched?: ((room: string) => string | undefined) | undefined;
   /** Lists the folders of this host that may have records of the topics, and that no erasure reaches. */
   readonly copiesAside?: ((topics: readonly string[]) => Promise<readonly string[]>) | undefined;
+  /** The same for the data folders of all brokers. */
+  readonly copiesAtBrokers?: ((topics: readonly string[]) => Promise<BrokersCopies>) | undefined;
   /** The server closes them. */
   readonly stores: Stores;
   /** For the bytes of files. All servers of an app with files need the same one. */

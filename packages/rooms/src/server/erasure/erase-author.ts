@@ -10,6 +10,7 @@ import { topicOfFailure, type StoredFailure } from '../log/handler-rows.ts';
 import type { Services } from '../services.ts';
 import type { AuthorErasure, EraseOptions } from './api.ts';
 import type { EraseFilesOfOwner } from './attachments.ts';
+import { beginInDatabases, type Remaining } from './databases.ts';
 import { eraseFromFiles } from './files.ts';
 import { eraseGivenOfAuthor, type ErasedRows } from './given-versions.ts';
 import { ownedFileLister } from './listed-files.ts';
@@ -73,7 +74,6 @@ interface Plan extends Findings, InPartition {
 }
 
 type LastOffsets = ErasureOfAuthor['lastOffsets'];
-type Remaining = AuthorErasure['remaining'][number];
 
 /** Comes when everything is decided. It calls `carryOutAll`, unless the erasure is no longer wanted. */
 type Begin = (
@@ -151,13 +151,20 @@ async function eraseAuthor(
   const topics = await services.otherTopics.followAll();
   const { spared, policies } = checkedOptions(services, topics, options);
   const chosen = topics.filter((topic) => !spared.includes(topic));
+  const topicsOfRows = chosen.filter((topic) => services.logs.hasRows(topic));
+  const databases =
+    options.dryRun || upTo !== undefined
+      ? undefined
+      : await beginInDatabases(services, { author, except: spared, topicsOfRows });
   for (const place of chosen.flatMap((topic) => services.logs.allPartitionsOf(topic)))
     plans.push(await planOf(parts, place, author, policies, upTo));
   checkTables(services, plans, policies);
   const records = plans.reduce((sum, plan) => sum + plan.records, 0);
+  const compacted = [...new Set(plans.flatMap((it) => (it.mayHaveLostVersions ? it.topic : [])))];
+  const doubts = compacted.length > 0 && { compacted };
   if (options.dryRun) {
     const rows = plans.flatMap((plan) => plan.rows.map(({ row, action }) => ({ ...row, action })));
-    return { isErased: false, records, remaining: [], rows };
+    return { isErased: false, records, remaining: [], rows, ...doubts };
   }
   rejectUnclear(plans);
   const hasFunctions = [...policies.values()].some((policy) => typeof policy === 'function');
@@ -168,13 +175,16 @@ async function eraseAuthor(
       .map((it) => [`${it.topic}/${it.partition}`, it.lastOffset]),
   );
   const erasure: ErasureOfAuthor = { type: 'author', author, except: spared, rows, lastOffsets };
+  const inDatabases = (await databases?.erase()) ?? [];
   return begin(erasure, async () => {
-    const { remaining, copies } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
+    const { copies, ...left } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
+    const remaining = [...left.remaining, ...inDatabases];
     return {
       isErased: remaining.length === 0,
       records,
       remaining,
       ...(copies.length > 0 && { copies }),
+      ...doubts,
     };
   });
 }
@@ -226,7 +236,8 @@ async function eraseEverywhere(
   await inSteps(changed, (it) => parts.whenErased({ topic: it.topic, partition: it.partition }));
   if (inState > 0)
     await services.storeWaits.unlessDiskHangs(services.logs.state.partition.whenErased());
-  const copies = await parts.eraseStores({ except: spared });
+  const { copies, ...unreached } = await parts.eraseStores({ except: spared });
+  remaining.push(...unreached.remaining);
   for (const path of copies)
     remaining.push({ topic: '(copies)', records: 0, until: `you delete the folder ${path}` });
   const open = new Set(remaining.map((it) => it.topic));
