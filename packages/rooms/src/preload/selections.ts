@@ -1,5 +1,4 @@
 /** Shows the preloaded answer to a query, or the rows of a table, until the page's own store has something better. */
-import { serdes } from '@odradek/client/serdes';
 import { subscribeOf } from '@odradek/ports';
 import type { LiveStore, Loading, Room } from '../client/api.ts';
 import type { SelectionStore } from '../client/front/queries/selection-store.ts';
@@ -10,7 +9,7 @@ import type { Found } from '../client/front/queries/search.ts';
 import type { PreloadedAnswer } from '../client/front/queries/ties.ts';
 import { isSameRecord } from '../client/store/same-record.ts';
 import type { Selection } from '../queries/selection.ts';
-import { SUMMARY_KEY, nameOf, type Summary } from '../queries/virtual-topic.ts';
+import { SUMMARY_KEY, nameOf, summaryIn } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
 import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
@@ -159,7 +158,7 @@ function answerOf(
   const { atMs = 0 } = preloaded;
   const offset = offsetOf(preloaded);
   const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
-  const { last } = summary ? (serdes.json.deserialize(summary) as Summary) : {};
+  const { last } = summary ? summaryIn(summary, selection) : {};
   const loading = { isReady: true, error: undefined, completeAtMs: atMs };
   const known: Known = { selection, loading, last, span: [offset, offset] };
   const rows = records.filter(({ key, value }) => key && value);

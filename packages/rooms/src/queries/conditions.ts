@@ -1,6 +1,6 @@
 /** Turns the conditions of one query into ranges of parts (index-key.ts), and checks them against the schema. */
 import { INDEX_TYPES, problemOfType, type IndexValue, type RowFormat } from './field-types.ts';
-import { ABOVE, partOf, partOfKey, valueOfPart } from './index-key.ts';
+import { ABOVE, TEXT_GOES_ON, partOf, partOfKey, valueOfPart } from './index-key.ts';
 import { IndexedField, orderedValueOf } from './indexed-field.ts';
 import type { IndexRange } from './ranges.ts';
 import type { Indexing } from './row-keys.ts';
@@ -78,6 +78,8 @@ export class Conditions {
           0,
           `${name} cannot be compared with ${String(value)}, of the type ${typeof value}`,
         );
+      // A server of 0.3.0 would compare it with cut keys. It refuses this indexing, which has the same rows here.
+      if (part.includes(TEXT_GOES_ON)) this.indexing ??= 'stored';
       const type = INDEX_TYPES[Number(part[0])]!;
       if (field && !types.has(type))
         this.mismatch ??= problemOfValue(this.format, this.indexing, field, valueOfPart(part));

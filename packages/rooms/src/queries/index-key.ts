@@ -15,13 +15,15 @@ export const ABOVE = '~';
 /** The part for a field that a row lacks. It sorts in front of `null`. */
 export const MISSING = '/';
 
-/** Of a longer text only the beginning has an order. Two hashes stand for the rest. */
-export const TEXT_LENGTH_MAX = 256;
+/** A longer text is *long*. Its part has `TEXT_GOES_ON` behind so many units, which tells it from a cut one (cut-keys.ts). */
+export const SHORT_LENGTH_MAX = 256;
+/** No unit is escaped like this. */
+export const TEXT_GOES_ON = '!E';
 
 /** Each item has an entry that repeats the other fields. So a server refuses a write with more. */
 export const ITEMS_MAX = 1000;
 
-/** A row can come past that check. With more items it has one index key, which has `ANY_ITEM` as the part of its list. */
+/** A row can come past that check. With more items, or with many that would each repeat a long text, it has one index key, which has `ANY_ITEM` as the part of its list. */
 export const ENTERED_ITEMS_MAX = 4000;
 export const ANY_ITEM = '4';
 
@@ -40,11 +42,11 @@ export function partOf(value: unknown): string | undefined {
   if (value === null) return '0';
   if (typeof value === 'boolean') return `1${+value}`;
   if (typeof value === 'string')
-    return partOfKey(
-      value.length > TEXT_LENGTH_MAX
-        ? `${value.slice(0, TEXT_LENGTH_MAX)}${hashOfText(value)}-${hashOfText(value, 1)}`
-        : value,
-    );
+    return value.length > SHORT_LENGTH_MAX
+      ? partOfKey(value.slice(0, SHORT_LENGTH_MAX)).slice(0, -1) +
+          TEXT_GOES_ON +
+          partOfKey(value.slice(SHORT_LENGTH_MAX)).slice(1)
+      : partOfKey(value);
   if (typeof value !== 'number' || Number.isNaN(value)) return undefined;
   const bits = (scratch ??= new DataView(new ArrayBuffer(8)));
   bits.setFloat64(0, value + 0);
@@ -59,9 +61,15 @@ export function partOf(value: unknown): string | undefined {
   return `${part} `;
 }
 
-/** The reverse of `partOf`, except for a long text. A part that has only its digit gives some value of its type. */
+/** As `partOf`, for a cut index key. */
+const cutPartOf = (value: unknown): string | undefined =>
+  typeof value === 'string' && value.length > SHORT_LENGTH_MAX
+    ? partOfKey(`${value.slice(0, SHORT_LENGTH_MAX)}${hashOfText(value)}-${hashOfText(value, 1)}`)
+    : partOf(value);
+
+/** The reverse of `partOf`. A part that has only its digit gives some value of its type. */
 export function valueOfPart(part: string): null | boolean | number | string {
-  const text = part.slice(1).replace(/ $/, '');
+  const text = part.slice(1).replace(/ $/, '').replace(TEXT_GOES_ON, '');
   if (part[0] === '0') return null;
   if (part[0] === '1') return text === '1';
   if (part[0] !== '2')
@@ -84,18 +92,28 @@ export interface ListOptions {
   readonly itemsMax?: number | undefined;
   /** With them, a list with more items gives the keys for those of its items that the prefixes name. */
   readonly prefixes?: readonly string[] | undefined;
+  /** Asks for cut index keys. */
+  readonly cuts?: boolean | undefined;
 }
 
-/** `at` is the position of the list among the fields. */
+/** `at` is the position of the list among the fields, and `others` are the parts that each item's key repeats. */
 function partsOfList(
   list: readonly unknown[],
   at: number,
-  { itemsMax = ENTERED_ITEMS_MAX, prefixes }: ListOptions,
+  others: string,
+  { itemsMax = ENTERED_ITEMS_MAX, prefixes, cuts }: ListOptions,
 ): (string | undefined)[] {
-  if (list.length <= itemsMax) return list.map(partOf);
+  const partsOfItems = (): (string | undefined)[] => list.map(cuts ? cutPartOf : partOf);
+  const isTooLong =
+    others.includes(TEXT_GOES_ON) &&
+    (list.length - 1) * others.length > itemsMax * SHORT_LENGTH_MAX;
+  if (list.length <= itemsMax && !isTooLong) return partsOfItems();
   if (!prefixes) return [ANY_ITEM];
   const named = new Set(prefixes.map((it) => partsOf(it)[at]));
-  return list.map(partOf).filter((it) => named.has(it));
+  // All named items give the row the same place.
+  return partsOfItems()
+    .filter((it) => named.has(it))
+    .slice(0, isTooLong ? 1 : undefined);
 }
 
 /**
@@ -110,20 +128,22 @@ export function indexKeyOf(
 ): string | undefined {
   let parts = '';
   let front = '';
-  let items: Set<string | undefined> | undefined;
+  let list: readonly unknown[] | undefined;
   for (const field of fields) {
     if (isList(field)) {
-      items = new Set(partsOfList(valuesAt(values, field), fields.indexOf(field), options));
+      list = valuesAt(values, field);
       front = parts;
       parts = '';
       continue;
     }
-    const part = partOf(values && isWords(field) ? null : valueAt(values, field));
-    if (part === undefined && parts === '' && !items) return undefined;
+    const value = values && isWords(field) ? null : valueAt(values, field);
+    const part = options.cuts ? cutPartOf(value) : partOf(value);
+    if (part === undefined && parts === '' && !list) return undefined;
     parts += part ?? MISSING;
   }
   parts += partOfKey(key);
-  if (!items) return parts;
+  if (!list) return parts;
+  const items = new Set(partsOfList(list, fields.findIndex(isList), front + parts, options));
   items.delete(undefined);
   return Array.from(items, (item) => front + item + parts).join(BETWEEN_KEYS) || undefined;
 }

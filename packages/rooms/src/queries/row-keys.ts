@@ -24,8 +24,13 @@ import { countInFront } from './ranges.ts';
  * - stored: the stored ones, because the reader's schema leaves them alone or it has none.
  * - undefined: the stored ones, and only of rows that have all fields. Earlier releases know nothing else. It is also
  *   what a schema gives that requires the fields and leaves them alone.
+ * - cut: the same, with cut index keys (cut-keys.ts). A server uses it if a page of 0.3.0 compares with a long text.
  */
-export type Indexing = 'output' | 'stored' | undefined;
+export type Indexing = 'output' | 'stored' | 'cut' | undefined;
+
+/** Whether rows that lack a later field are in the index. */
+export const hasPartialRows = (indexing: Indexing): boolean =>
+  indexing !== undefined && indexing !== 'cut';
 
 export interface IndexOrder {
   /** They identify the index, whatever its name is in this version of the app. Without any, rows lie by key. */
@@ -83,8 +88,8 @@ export function indexKeyOfJson(
   const names = (): string[] => [...fields, ...(filter ? testsIn(filter) : []).map((it) => it[1])];
   const values = json && indexing === 'output' ? outputOf(table, names(), json, shown) : json;
   if (filter && !(values && holdsFor(filter, values, json))) return undefined;
-  const indexKey = indexKeyOf(fields, key, values, order);
-  if (indexKey && indexing === undefined && lacksField(indexKey)) return undefined;
+  const indexKey = indexKeyOf(fields, key, values, indexing === 'cut' ? { cuts: true } : order);
+  if (indexKey && !hasPartialRows(indexing) && lacksField(indexKey)) return undefined;
   if (!prefixes) return indexKey;
   for (const each of eachKeyIn(indexKey)) {
     const prefix = prefixes[countInFront(prefixes, (it) => it <= each) - 1];

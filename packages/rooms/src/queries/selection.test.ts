@@ -53,9 +53,9 @@ describe('index keys', () => {
     ).toEqual([true, false, false]);
   });
 
-  it('stay short, and still tell long texts apart', () => {
+  it('tell long texts apart, and stay short if they are cut', () => {
     const long = 'x'.repeat(10_000);
-    expect(indexKeyOf(['a'], 'k', { a: long })!.length).toBeLessThan(300);
+    expect(indexKeyOf(['a'], 'k', { a: long }, { cuts: true })!.length).toBeLessThan(300);
     expect(['1', '2'].map((end) => selects({ a: `${long}1` }, { a: long + end, b: 0 }))).toEqual([
       true,
       false,

@@ -2,6 +2,8 @@
  * A page follows a query as if it were a topic of rows, whose name has the selection. So its session copies, stores and
  * repairs the answer without knowing of queries. docs/internals/queries.md has the rules.
  */
+import { serdes } from '@odradek/client/serdes';
+import { edgeBehind, isCut } from './cut-keys.ts';
 import { ABOVE } from './index-key.ts';
 import type { Chain, LinkSummary } from './relations/steps.ts';
 import type { Indexing } from './row-keys.ts';
@@ -21,8 +23,23 @@ export interface Summary {
   readonly groups?: readonly PackedGroup[] | undefined;
   /** If more rows follow the window, the index key of its last row. */
   readonly last?: string;
+  /** Only on a server, if `last` has a long text: the `edgeBehind` it, which pages of 0.3.0 can compare with their cut keys. */
+  readonly lastRun?: string;
   /** Of a relation. */
   readonly links?: readonly LinkSummary[];
+}
+
+/** A `lastRun` is sent as `last`, and `last` is then sent as `wholeLast`. */
+interface SentSummary extends Summary {
+  readonly wholeLast?: string | undefined;
+}
+
+/** Takes the value under `SUMMARY_KEY`. */
+export function summaryIn(bytes: Uint8Array, { isDescending }: Selection): Summary {
+  const { wholeLast, ...summary } = serdes.json.deserialize(bytes) as SentSummary;
+  const last = wholeLast ?? summary.last;
+  if (last === undefined) return summary;
+  return { ...summary, last: isCut(last) ? edgeBehind(last, isDescending) : last };
 }
 
 /** Set if the selection stands for a relation (relations/steps.ts). */

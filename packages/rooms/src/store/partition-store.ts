@@ -7,6 +7,7 @@ import { Hashes, type HashKey } from './state/keyed-hash.ts';
 import {
   FORMAT_VERSION,
   FORMAT_WITH_INDEXES,
+  FORMAT_WITH_LONG_TEXTS,
   FORMAT_WITH_SCHEMES,
   SPACES,
   type Header,
@@ -21,7 +22,7 @@ import type { Steps } from './table/lists.ts';
 import type { Buffered, WriteBehind } from './write-behind.ts';
 
 const HEADER = jsonCodec<Header>();
-const FORMATS = [FORMAT_VERSION, FORMAT_WITH_INDEXES, FORMAT_WITH_SCHEMES];
+const FORMATS = [FORMAT_VERSION, FORMAT_WITH_INDEXES, FORMAT_WITH_SCHEMES, FORMAT_WITH_LONG_TEXTS];
 const EXPIRY_PAUSE_MS = 86_400_000;
 const EXPIRY_RECORDS_MIN = 10_000;
 

@@ -7,7 +7,8 @@ import { NAMES } from './site.ts';
 
 export const KEYS = 24;
 const VISITS = 60;
-export const ITEMS = ['a', 'b', 'c'];
+/** An index needs more than the beginnings of the last two to sort them. */
+export const ITEMS = ['a', ...['b', 'c'].map((end) => 'b'.padEnd(256, '-') + end)];
 export const RANKS = [1, 2, 3];
 /** Some are the same word, some begin alike, and the last is longer than a term of the index. */
 export const WORDS = [

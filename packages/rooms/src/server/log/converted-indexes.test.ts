@@ -49,20 +49,6 @@ describe('an index warns once', () => {
     await partition.addMany(2, { value: json({ a: 'one' }) });
     expect(warningsOf(partition, 'cannot be migrated')).toBe(1);
   });
-
-  it('of texts that differ only behind the part by which it sorts', async () => {
-    const partition = new Partition(true);
-    await deploy(partition, tableWith({ a: z.string() }));
-    const selection = selectionOf(partition.tables[0]!, { index: 'all' }, 100);
-    const counts: number[] = [];
-    for (const [at, end] of ['a1', 'a1', 'b1', 'b2', 'b3'].entries()) {
-      partition.add({ key: `k${at}`, value: json({ a: ' '.repeat(255) + end }) });
-      await partition.advance();
-      partition.state.indexes.scan('r', selection, { count: 100 });
-      counts.push(warningsOf(partition, 'wrong order'));
-    }
-    expect(counts).toEqual([0, 0, 0, 1, 1]);
-  });
 });
 
 describe('an index over converted fields', () => {

@@ -5,6 +5,7 @@
 import { versionOf } from '@odradek/client/versions';
 import { lacksField, partsOf } from '../../queries/index-key.ts';
 import {
+  hasPartialRows,
   hiddenPlacesOf,
   hideableIn,
   indexKeyOfJson,
@@ -168,9 +169,9 @@ export class IndexCursor {
     const ownKey = prefixes ? this.#keyOfChanged(this.#order, whole) : entered;
     if (ownKey === undefined) return undefined;
     const merged = prefixes ? partsOf(prefixes[0]!).length : 0;
-    const hideable = (viewer && indexing ? hideableIn(viewer.table.value, fields) : []).flatMap(
-      (at) => (at < merged ? [] : at - merged),
-    );
+    const hideable = (
+      viewer && hasPartialRows(indexing) ? hideableIn(viewer.table.value, fields) : []
+    ).flatMap((at) => (at < merged ? [] : at - merged));
     const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
     const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
     if (!placed || !passed.includes(placed.indexKey)) return undefined;

@@ -22,7 +22,7 @@ import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
-import { blankRecord, summaryRecord } from './queries/made-records.ts';
+import { blankRecord, summaryRecord, summaryUpTo } from './queries/made-records.ts';
 import { queryIn } from './queries/query-names.ts';
 import { stampOf, stamped } from './queries/user-stamp.ts';
 import { checkRight, selectOnce, type SelectRequest } from './select-once.ts';
@@ -118,7 +118,10 @@ async function packSelection(
     ? await selectWithRelations(services, request, branches)
     : { ...(await (isPlain ? selectPlain : selectOnce)(services, request)), related: undefined };
   records.sort((one, other) => one.offset - other.offset);
-  const summary = { ...(last !== undefined && { last }), ...(selection.sieve && { links: [] }) };
+  const summary = {
+    ...summaryUpTo(last, selection.isDescending),
+    ...(selection.sieve && { links: [] }),
+  };
   if (selection.limit < Infinity) records.push(summaryRecord(summary));
   const views = services.app.rulesOf(room)?.view;
   const isViewed = readBy([selection]).some((it) => views?.has(joinName(topic, it.table)));

@@ -1,16 +1,16 @@
 /** Keeps the entries of the app's indexes in step with the rows: it builds new indexes, and removes dropped ones. */
 import { versionOf } from '@odradek/client/versions';
-import { ANY_ITEM, eachKeyIn, indexKeyOf, jsonOf } from '../../queries/index-key.ts';
-import { partOfKey, partsOf } from '../../queries/index-key.ts';
-import { isList } from '../../queries/paths.ts';
-import { hiddenPlacesOf, indexKeyOfJson, indexKeyOfRow } from '../../queries/row-keys.ts';
+import { isCut } from '../../queries/cut-keys.ts';
+import { SHORT_LENGTH_MAX, eachKeyIn, indexKeyOf } from '../../queries/index-key.ts';
+import { jsonOf, partOfKey } from '../../queries/index-key.ts';
+import { indexKeyOfRow, outputOf } from '../../queries/row-keys.ts';
 import { isWords } from '../../queries/search/hook.ts';
 import { termsOf } from '../../queries/search/terms.ts';
 import { installSearch } from '../../queries/search/words.ts';
 import type { Selection } from '../../queries/selection.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
-import { BYTES, integersCodec, jsonCodec, type Codec } from '../table/codecs.ts';
+import { BYTES, jsonCodec } from '../table/codecs.ts';
 import { endOfNumber, keyAfter, keysUnder, numberKey, textKey } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { BlockWriter, encodeTerms } from '../terms/block-writer.ts';
@@ -31,6 +31,7 @@ import {
 import {
   FORMAT_VERSION,
   FORMAT_WITH_INDEXES,
+  FORMAT_WITH_LONG_TEXTS,
   FORMAT_WITH_SCHEMES,
   OF_INDEX,
   OF_ROOM,
@@ -40,7 +41,10 @@ import {
   type Shared,
   type StoredIndex,
 } from './layout.ts';
+import { LongEntries, wholeEntriesOf } from './long-entries.ts';
 import type { Room } from './rooms.ts';
+import { ENTRY, areSameKeys, entriesOf, hasAnyItem, isChangedBySchema } from './row-entries.ts';
+import type { Entry, KeyPair, RowKeys } from './row-entries.ts';
 import { decodeRow } from './row-format.ts';
 
 const ROWS_PER_STEP = 128;
@@ -50,22 +54,12 @@ const PRESENT = Uint8Array.of(1);
 /** One text stands for both of the `RowKeys`. */
 const NOTE = jsonCodec<string | RowKeys>();
 
-/** Where the row's key begins in the index key. It has no offset, so a change of other fields leaves the entry alone. */
-export const ENTRY: Codec<[keyAt: number]> = integersCodec(1);
-
 export type { IndexedTable };
 
-type Entry = readonly [space: string, indexKey: string];
-
-/** The results of `indexKeyOf` for a row, by its stored values and by its schema's output. */
-interface RowKeys {
-  readonly stored?: string | undefined;
-  readonly output?: string | undefined;
-  /** Only in the note of a migrated row, in an index over words. */
-  readonly terms?: readonly string[] | undefined;
-}
-
 const NO_KEYS: RowKeys = {};
+
+const hasLongText = (cutKeys = ''): boolean =>
+  cutKeys.length > SHORT_LENGTH_MAX && eachKeyIn(cutKeys).some((it) => isCut(it));
 
 const termsIn = ({ fields }: IndexName, json: object | undefined): string[] | undefined =>
   json && isWords(fields[0]) ? [...(termsOf(fields[0]!, json) ?? [ANY_TERM])] : undefined;
@@ -80,25 +74,6 @@ export interface IndexTraits {
   readonly itemsMax: number;
   /** The entries of the rows below this offset may have been made by functions that have changed since (index-checks.ts). */
   readonly uncheckedBefore: number;
-}
-
-/** The keys of a row's entries, behind the prefix of the index and the room. */
-function entriesOf({ stored, output }: RowKeys, { hideable }: IndexTraits): Entry[] {
-  const entries: Entry[] = [];
-  for (const indexKey of eachKeyIn(output))
-    entries.push([output === stored ? OF_INDEX.entries : OF_INDEX.output, indexKey]);
-  if (stored !== output)
-    for (const indexKey of eachKeyIn(stored)) entries.push([OF_INDEX.stored, indexKey]);
-  if (hideable.length === 0) return entries;
-  const places = new Set(entries.flatMap(([, indexKey]) => hiddenPlacesOf(indexKey, hideable)));
-  for (const place of places) entries.push([OF_INDEX.hidden, place]);
-  return entries;
-}
-
-/** Takes a result of `indexKeyOf`. */
-export function hasAnyItem(fields: readonly string[], indexKeys: string | undefined): boolean {
-  const at = fields.findIndex(isList);
-  return at >= 0 && !!indexKeys && partsOf(indexKeys.split('\n', 1)[0]!)[at] === ANY_ITEM;
 }
 
 export type IndexName = Pick<Selection, 'table' | 'fields'>;
@@ -124,6 +99,7 @@ const storedJsonOf = (name: string, row: RoomRecord): object | undefined =>
 
 export class IndexEntries {
   readonly changes: EntryChanges = new EntryChanges();
+  readonly long: LongEntries;
   readonly #shared: Shared;
   /** Those with indexes. */
   readonly #tables = new Map<string, IndexedTable>();
@@ -134,6 +110,7 @@ export class IndexEntries {
   constructor(shared: Shared) {
     const { table, header } = shared;
     this.#shared = shared;
+    this.long = new LongEntries(table, header);
     this.#blocks = new BlockWriter(table, () => {
       header.lastBlockId = (header.lastBlockId ?? 0) + 1;
       return header.lastBlockId;
@@ -203,15 +180,12 @@ export class IndexEntries {
     const described = this.#tables.get(index.table)!;
     const json = isPlain(index, row) ? storedJsonOf(index.table, row) : jsonOf(described, row);
     const now = this.#keysOf(index, key, json);
-    if (entered !== undefined) return eachKeyIn(now.output).some((it) => it.endsWith(entered));
-    const { stored, output, terms } = this.#enteredKeys(
-      index,
-      prefixOf(index.id, roomKey),
-      row,
-      json,
-    );
+    if (entered !== undefined)
+      return eachKeyIn((now.whole ?? now).output).some((it) => it.endsWith(entered));
+    const earlier = this.#enteredKeys(index, prefixOf(index.id, roomKey), row, json);
+    const { terms } = earlier;
     const hasSameTerms = terms === undefined || `${terms}` === `${termsIn(index, json)}`;
-    return stored === now.stored && output === now.output && hasSameTerms;
+    return areSameKeys(earlier, now) && hasSameTerms;
   }
 
   /** For a row that has one entry for its whole list: whether it has an item that the prefixes name. */
@@ -264,36 +238,21 @@ export class IndexEntries {
       const now = this.#keysOf(index, key, present);
       const terms = termsIn(index, present);
       if (isMigrated) this.#putNote(index, prefix, after, { ...now, terms });
-      else if (now.stored !== now.output) this.#putNote(index, prefix, after!, now);
+      else if (isChangedBySchema(now)) this.#putNote(index, prefix, after!, now);
       if (index.defaults === undefined && present && this.#usesDefaults(index, present, now))
         this.#update(index.id, { defaults: hashOfDefaults(described, index.fields) });
-      const isSame = earlier.stored === now.stored && earlier.output === now.output;
+      const isSame = areSameKeys(earlier, now) && areSameKeys(earlier.whole, now.whole);
       const keepsEntries = isSame && index.build === undefined;
-      const traits = this.traitsOf(index);
+      const { hideable } = this.traitsOf(index);
       const hasOtherTerms = (): boolean =>
         `${earlier.terms ?? termsIn(index, earlierJson)}` !== `${terms}`;
       if (isWords(index.fields[0]) && (!keepsEntries || hasOtherTerms())) {
-        this.#setTerms(index, prefix, key, entriesOf(earlier, traits), undefined);
-        const entries = entriesOf(now, traits);
+        this.#setTerms(index, prefix, key, entriesOf(earlier, hideable), undefined);
+        const entries = entriesOf(now, hideable);
         const bytes = terms && encodeTerms(terms, entries.length);
         if (bytes !== undefined) this.#setTerms(index, prefix, key, entries, bytes);
       }
-      if (keepsEntries) continue;
-      const { fields, hasAnyItems } = index;
-      if (!hasAnyItems && (hasAnyItem(fields, now.stored) || hasAnyItem(fields, now.output)))
-        this.#update(index.id, { hasAnyItems: true });
-      for (const [space, indexKey] of entriesOf(earlier, traits)) {
-        table.delete(prefix + space + textKey(indexKey));
-        this.changes.note(prefix, indexKey);
-      }
-      for (const [space, indexKey] of entriesOf(now, traits)) {
-        table.put(
-          prefix + space + textKey(indexKey),
-          [indexKey.length - partOfKey(key).length],
-          ENTRY,
-        );
-        this.changes.note(prefix, indexKey);
-      }
+      if (!keepsEntries) this.#replaceEntries(index, prefix, key, earlier, now);
     }
   }
 
@@ -334,6 +293,45 @@ export class IndexEntries {
 
   get #all(): readonly StoredIndex[] {
     return this.#shared.header.indexes ?? [];
+  }
+
+  #replaceEntries(
+    index: StoredIndex,
+    ofRoom: string,
+    key: string,
+    earlier: RowKeys,
+    now: RowKeys,
+  ): void {
+    const { table, header } = this.#shared;
+    const { id, fields, hasAnyItems, hasLongTexts } = index;
+    const { hideable } = this.traitsOf(index);
+    const { stored, output } = now.whole ?? now;
+    if (!hasAnyItems && (hasAnyItem(fields, stored) || hasAnyItem(fields, output)))
+      this.#update(id, { hasAnyItems: true });
+    if (!hasLongTexts && now.whole) {
+      this.#update(id, { hasLongTexts: true });
+      header.version = FORMAT_WITH_LONG_TEXTS;
+    }
+    const keyLength = partOfKey(key).length;
+    for (const [space, indexKey] of entriesOf(earlier, hideable)) {
+      table.delete(ofRoom + space + textKey(indexKey));
+      this.changes.note(ofRoom, indexKey);
+    }
+    for (const entry of wholeEntriesOf(earlier, hideable)) {
+      this.long.delete(ofRoom, entry);
+      this.changes.note(ofRoom, entry[1]);
+    }
+    for (const entry of entriesOf(now, hideable)) {
+      const [space, indexKey] = entry;
+      const keyAt = indexKey.length - keyLength;
+      const hasWholeKey = now.whole && this.long.getsWholeKey(ofRoom, entry);
+      table.put(ofRoom + space + textKey(indexKey), hasWholeKey ? [keyAt, 1] : [keyAt], ENTRY);
+      this.changes.note(ofRoom, indexKey);
+    }
+    for (const entry of wholeEntriesOf(now, hideable)) {
+      this.long.put(ofRoom, entry, entry[1].length - keyLength);
+      this.changes.note(ofRoom, entry[1]);
+    }
   }
 
   /** Without `terms` it removes the entries from their blocks. */
@@ -378,11 +376,28 @@ export class IndexEntries {
 
   #keysOf(index: StoredIndex, key: string, json: object | undefined): RowKeys {
     const { table, fields } = index;
-    const traits = this.traitsOf(index);
-    const stored = indexKeyOf(fields, key, json, traits);
-    if (!traits.isConverted) return { stored, output: stored };
-    const order = { fields, indexing: 'output', itemsMax: traits.itemsMax } as const;
-    return { stored, output: indexKeyOfJson(this.#tables.get(table)!, order, key, json) };
+    const isConverted = json && this.traitsOf(index).isConverted;
+    const output = isConverted ? outputOf(this.#tables.get(table)!, fields, json) : json;
+    return this.#keysOfValues(index, key, json, output);
+  }
+
+  #keysOfValues(
+    index: StoredIndex,
+    key: string,
+    json: object | undefined,
+    values: object | undefined,
+  ): RowKeys {
+    const { itemsMax } = this.traitsOf(index);
+    const pairOf = (cuts: boolean): KeyPair => {
+      const options = { itemsMax, cuts };
+      const stored = indexKeyOf(index.fields, key, json, options);
+      const output = values === json ? stored : indexKeyOf(index.fields, key, values, options);
+      return { stored, output };
+    };
+    const cut = pairOf(true);
+    return hasLongText(cut.stored) || hasLongText(cut.output)
+      ? { ...cut, whole: pairOf(false) }
+      : cut;
   }
 
   /** A row that lacks a field depends on its default also while that is `undefined`, and so changes no key. */
@@ -402,7 +417,7 @@ export class IndexEntries {
       if (row.offset < newerFrom) this.#update(index.id, { newerFrom: row.offset });
       return table.put(prefix + OF_INDEX.newer + at, PRESENT, BYTES);
     }
-    const note = keys.stored === keys.output && !keys.terms ? keys.stored : keys;
+    const note = keys.stored === keys.output && !keys.terms && !keys.whole ? keys.stored : keys;
     if (note !== undefined) table.put(prefix + OF_INDEX.notes + at, note, NOTE);
     if (!isPlain(index, row) && index.migrations === undefined)
       this.#update(index.id, { migrations: hashOfMigrations(described, index) });
@@ -427,8 +442,7 @@ export class IndexEntries {
         return typeof note === 'string' ? { stored: note, output: note } : note;
     }
     if (!isAsStored) return NO_KEYS;
-    const stored = indexKeyOf(index.fields, keyInTable(row.key!), json, this.traitsOf(index));
-    return { stored, output: stored };
+    return this.#keysOfValues(index, keyInTable(row.key!), json, json);
   }
 
   #update(id: number, changes: Partial<StoredIndex>): void {
@@ -441,7 +455,12 @@ export class IndexEntries {
     const { header } = this.#shared;
     header.indexes = indexes.length > 0 ? indexes : undefined;
     header.droppedIndexes = dropped.length > 0 ? dropped : undefined;
-    if (indexes.some(({ scheme }) => scheme !== undefined)) header.version = FORMAT_WITH_SCHEMES;
+    // The entries of a dropped index stay for a while.
+    const hadLongTexts = header.version === FORMAT_WITH_LONG_TEXTS && dropped.length > 0;
+    if (hadLongTexts || indexes.some(({ hasLongTexts }) => hasLongTexts))
+      header.version = FORMAT_WITH_LONG_TEXTS;
+    else if (indexes.some(({ scheme }) => scheme !== undefined))
+      header.version = FORMAT_WITH_SCHEMES;
     else
       header.version = indexes.length + dropped.length > 0 ? FORMAT_WITH_INDEXES : FORMAT_VERSION;
   }

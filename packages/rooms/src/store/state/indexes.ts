@@ -1,6 +1,8 @@
 /** Reads a room's rows in the order of an index. Each step is bounded, and sees one moment. */
-import { ANY_ITEM, lacksField, partOfKey, partsOf } from '../../queries/index-key.ts';
+import { isCut } from '../../queries/cut-keys.ts';
+import { lacksField, partOfKey } from '../../queries/index-key.ts';
 import { isList } from '../../queries/paths.ts';
+import { hasPartialRows } from '../../queries/row-keys.ts';
 import { soughtTermsOf } from '../../queries/search/terms.ts';
 import { wordsTestIn } from '../../queries/search/words.ts';
 import { wholeTable, type IndexRange, type Selection } from '../../queries/selection.ts';
@@ -11,11 +13,14 @@ import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';
-import { ENTRY, hasAnyItem, prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
+import { prefixOf, prefixOfBlocks, type IndexEntries } from './index-entries.ts';
 import { endOfTable, lowestKeyFrom } from './key-order.ts';
 import { OF_INDEX, type Shared, type StoredIndex } from './layout.ts';
+import { UnsortedRun, type LongWork } from './long-entries.ts';
+import { merged, rangesBehind, shortened, withAnyItem } from './places.ts';
 import { PrefixMerge, type Place } from './prefix-merge.ts';
 import type { Rooms } from './rooms.ts';
+import { ENTRY, hasAnyItem } from './row-entries.ts';
 import type { StoredRow } from './row-format.ts';
 import type { Rows } from './rows.ts';
 import { IndexDisagrees } from './stale-indexes.ts';
@@ -47,12 +52,14 @@ export interface ScanOptions {
   readonly hasHiddenPlaces?: boolean;
   /** The same one for all steps of a scan with prefixes. Without it each step seeks behind all of them. */
   readonly merge?: PrefixMerge | undefined;
+  /** Has the effect of the indexing 'cut' on long texts. */
+  readonly takesCutKeys?: boolean;
 }
 
 interface WalkOptions extends ScanOptions {
   readonly search: TermSearch | undefined;
   /** Of the step so far. */
-  readonly work: { seeks: number; repeats: number };
+  readonly work: LongWork & { repeats: number };
 }
 
 export interface ScanStep {
@@ -118,7 +125,9 @@ export class Indexes {
   /** The positions of the fields for which the index has hidden places. */
   hideableIn(selection: Scanned): readonly number[] {
     const index = this.#entries.find(selection);
-    return index && selection.indexing ? this.#entries.traitsOf(index).hideable : [];
+    return index && hasPartialRows(selection.indexing)
+      ? this.#entries.traitsOf(index).hideable
+      : [];
   }
 
   /**
@@ -158,8 +167,7 @@ export class Indexes {
     selection: Scanned,
     options: ScanOptions,
   ): ScanStep & { readonly rows: IndexedRow[] } {
-    const step = this.#read(room, selection, options);
-    this.#shared.indexWarnings.checkOrder(selection, step.rows);
+    const step = this.#inOrder(selection, () => this.#read(room, selection, options));
     const index = selection.indexing === 'output' ? this.#entries.find(selection) : undefined;
     if (index === undefined || !this.#entries.traitsOf(index).isConverted) return step;
     const { key } = this.#rooms.get(room);
@@ -176,8 +184,20 @@ export class Indexes {
     options: ScanOptions,
   ): ScanStep & { readonly count: number } {
     let count = 0;
-    const step = this.#walk(room, selection, options, () => ++count < options.count);
+    const take = (): boolean => ++count < options.count;
+    const step = this.#inOrder(selection, () => this.#walk(room, selection, options, take));
     return { ...step, count };
+  }
+
+  #inOrder<Step>(selection: Scanned, read: () => Step): Step {
+    try {
+      return read();
+    } catch (error) {
+      if (!(error instanceof UnsortedRun)) throw error;
+      this.#shared.staleIndexes.noteUnsorted(selection);
+      this.#shared.fail(error);
+      throw retired();
+    }
   }
 
   /** Live answers have relied on the index, so all readers have to begin again. */
@@ -209,7 +229,7 @@ export class Indexes {
     const count = SAMPLED_ROWS;
     // The second kind may be missing from the index.
     const rows = [
-      ...this.#read(room, all, { count }).rows.map(({ row }) => row),
+      ...this.#read(room, all, { count, takesCutKeys: true }).rows.map(({ row }) => row),
       ...this.#rows.between(room, EVERYTHING, { count, isBackward }).rows,
     ];
     const { key } = this.#rooms.get(room);
@@ -243,12 +263,13 @@ export class Indexes {
   ): ScanStep {
     const { after, count } = scanOptions;
     const search = this.#searchFor(selection);
-    const work = { seeks: 0, repeats: 0 };
+    const work = { seeks: 0, repeats: 0, characters: 0 };
     const options = { ...scanOptions, search, work };
     const ranges = rangesBehind(selection, after);
     let reached = after;
     let scanned = 0;
     let listBytes = 0;
+    let keyCharacters = 0;
     let searchReadsMax: number | undefined;
     const ended = (isAll: boolean): ScanStep => ({
       isAll,
@@ -273,13 +294,15 @@ export class Indexes {
       for (const [indexKey, keyAt, isHiddenPlace = false, isOfAnyItem] of places) {
         reached = indexKey;
         scanned++;
+        if (work.characters > 0) keyCharacters += indexKey.length;
         const searchReads = search?.seeks ?? 0;
         searchReadsMax ??= searchReads + SEARCH_READS_MAX;
         const hasRow = keyAt !== undefined && (!isOfAnyItem || hasNamedItem(indexKey, keyAt));
         const isFull = hasRow
           ? !take(indexKey, keyAt, isHiddenPlace)
           : scanned >= count + SKIPPED_MAX || searchReads >= searchReadsMax;
-        if (isFull || work.repeats >= REPEATS_MAX || listBytes >= SCAN_BYTES) return ended(false);
+        if (isFull || work.repeats >= REPEATS_MAX || listBytes + keyCharacters >= SCAN_BYTES)
+          return ended(false);
       }
       // A range with rows is paid for by these, and the first one by the step.
       if (scanned === scannedBefore && range !== ranges[0] && !selection.prefixes) work.seeks++;
@@ -337,9 +360,11 @@ export class Indexes {
 
   #byFields(room: string, of: Scanned, range: IndexRange, options: WalkOptions): Iterable<Place> {
     const prefix = this.#prefixOf(room, of);
-    return this.#spacesOf(of, options)
-      .map((space) => this.#inSpace(prefix, space, of, range, options))
-      .reduce((places, more) => merged(places, more, of.isDescending));
+    const spaces = this.#spacesOf(of, options);
+    const lists = spaces.map((space) => this.#inSpace(prefix, space, of, range, options));
+    if (!takesCutKeys(of, options) && this.#entries.find(of)!.hasLongTexts)
+      lists.push(...spaces.map((space) => this.#inLongSpace(prefix, space, of, range, options)));
+    return lists.reduce((places, more) => merged(places, more, of.isDescending));
   }
 
   *#inSpace(
@@ -347,11 +372,17 @@ export class Indexes {
     space: string,
     of: Scanned,
     [from, to]: IndexRange,
-    { count, search }: WalkOptions,
+    options: WalkOptions,
   ): Generator<Place> {
-    const placeOf = (indexKey: string, keyAt: number | undefined): Place => {
-      const isLeftOut = of.indexing === undefined && lacksField(indexKey);
-      return [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
+    const { count, search } = options;
+    const { long } = this.#entries;
+    const skipsCutKeys = !takesCutKeys(of, options);
+    if (skipsCutKeys) long.checkBounds(ofRoom, space, [from, to]);
+    const placeOf = (indexKey: string, keyAt: number | undefined, hasWholeKey?: 1): Place => {
+      if (keyAt === undefined || !skipsCutKeys || !(hasWholeKey ?? isCut(indexKey)))
+        return placeIn(of, space, indexKey, keyAt);
+      if (!hasWholeKey) long.checkEntry(ofRoom, [space, indexKey]);
+      return [indexKey];
     };
     const candidates = search?.candidates(prefixOfBlocks(ofRoom, space), [from, to]);
     if (candidates) {
@@ -364,8 +395,20 @@ export class Indexes {
       to: prefix + textKey(to),
       isBackward: of.isDescending,
     };
-    for (const [key, [keyAt]] of this.#shared.table.entries(range, ENTRY, count))
-      yield placeOf(textIn(key.slice(prefix.length)), keyAt);
+    for (const [key, [keyAt, hasWholeKey]] of this.#shared.table.entries(range, ENTRY, count))
+      yield placeOf(textIn(key.slice(prefix.length)), keyAt, hasWholeKey);
+  }
+
+  /** A search gets all of these rows, whatever their words. */
+  *#inLongSpace(
+    ofRoom: string,
+    space: string,
+    of: Scanned,
+    range: IndexRange,
+    { work }: WalkOptions,
+  ): Generator<Place> {
+    const places = this.#entries.long.places(ofRoom, space, range, of.isDescending, work);
+    for (const [indexKey, keyAt] of places) yield placeIn(of, space, indexKey, keyAt);
   }
 
   *#byKey(room: string, of: Scanned, range: IndexRange, count: number): Generator<Place> {
@@ -402,56 +445,10 @@ export class Indexes {
   }
 }
 
-/** Adds the prefixes behind which the rows lie that have one entry for their whole list. */
-function withAnyItem(prefixes: readonly string[], listAt: number): string[] {
-  const replaced = (part: string, at: number): string => (at === listAt ? ANY_ITEM : part);
-  const more = new Set(prefixes.map((it) => partsOf(it).map(replaced).join('')));
-  return [...prefixes, ...more].sort();
-}
+const takesCutKeys = (of: Scanned, options: ScanOptions): boolean =>
+  options.takesCutKeys ?? of.indexing === 'cut';
 
-function* shortened(
-  places: Iterable<Place>,
-  length: number,
-  isOfAnyItem: boolean,
-): Generator<Place> {
-  for (const [indexKey, keyAt, isHiddenPlace = false] of places) {
-    const shortKeyAt = keyAt === undefined ? keyAt : keyAt - length;
-    yield [indexKey.slice(length), shortKeyAt, isHiddenPlace, isOfAnyItem];
-  }
-}
-
-/** Takes two lists in the same order. Of two places with one index key, it gives the first that has a row. */
-function* merged(
-  first: Iterator<Place>,
-  second: Iterator<Place>,
-  isDescending: boolean,
-): Generator<Place> {
-  let one: Place | undefined = first.next().value;
-  let other: Place | undefined = second.next().value;
-  while (one !== undefined || other !== undefined) {
-    if (one !== undefined && one[0] === other?.[0]) {
-      if (one[1] === undefined) one = other;
-      other = second.next().value;
-    }
-    if (one !== undefined && (other === undefined || one[0] < other[0] !== isDescending)) {
-      yield one;
-      one = first.next().value;
-    } else {
-      yield other!;
-      other = second.next().value;
-    }
-  }
-}
-
-/** In the direction of the selection. */
-function rangesBehind({ ranges, isDescending }: Scanned, after: string | undefined): IndexRange[] {
-  const cut = ([from, to]: IndexRange): IndexRange => {
-    if (after === undefined) return [from, to];
-    return isDescending
-      ? [from, after < to ? after : to]
-      : [after < from ? from : `${after}\u0000`, to];
-  };
-  const rest = ranges.map(cut).filter(([from, to]) => from < to);
-  if (isDescending) rest.reverse();
-  return rest;
+function placeIn(of: Scanned, space: string, indexKey: string, keyAt: number | undefined): Place {
+  const isLeftOut = !hasPartialRows(of.indexing) && lacksField(indexKey);
+  return [indexKey, isLeftOut ? undefined : keyAt, space === OF_INDEX.hidden];
 }

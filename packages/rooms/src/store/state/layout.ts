@@ -16,6 +16,8 @@ export const FORMAT_WITH_INDEXES = 2;
  * The number 3 is a format of the files in Node.
  */
 export const FORMAT_WITH_SCHEMES = 4;
+/** While an index `hasLongTexts`. A version that does not know their entries would neither change nor erase them. */
+export const FORMAT_WITH_LONG_TEXTS = 5;
 
 /** The first letter of the keys in which a room's id follows. They go when the room is deleted. */
 export const OF_ROOM = {
@@ -76,6 +78,8 @@ export const OF_INDEX = {
   hidden: 'h',
   /** By one of the letters above: the terms of an index over words (terms/block.ts). */
   blocks: 'b',
+  /** By one of the first four letters, under which keys are cut: the whole keys with long texts (long-entries.ts). */
+  long: 'l',
   /** By offset: the index keys of a row for which a migration or the schema has made them. */
   notes: 'm',
   /** The offsets of the rows of later versions, which have no entry. */
@@ -110,6 +114,8 @@ export interface StoredIndex {
   readonly defaults?: number | undefined;
   /** Set once a row has had one entry for its whole list (`ANY_ITEM` in queries/index-key.ts). */
   readonly hasAnyItems?: true | undefined;
+  /** Set once it has had an entry under `OF_INDEX.long`. */
+  readonly hasLongTexts?: true | undefined;
   readonly build?: IndexBuild | undefined;
 }
 
@@ -146,6 +152,8 @@ export interface Header {
   droppedIndexes?: readonly number[] | undefined;
   /** Of the blocks of indexes over words. */
   lastBlockId?: number | undefined;
+  /** Of the pieces of long index keys. */
+  lastPieceId?: number | undefined;
   /** The index of files has the records below. It falls behind `end` while a server without files writes the store. */
   filesEnd?: number | undefined;
   hasGarbage: boolean;

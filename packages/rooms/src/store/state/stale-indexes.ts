@@ -34,6 +34,7 @@ export class StaleIndexes {
   readonly #logger: Logger;
   readonly #store: string;
   readonly #findings = new Map<string, Finding>();
+  readonly #unsorted = new Set<string>();
 
   constructor(clock: Clock, logger: Logger, store: string) {
     this.#clock = clock;
@@ -55,10 +56,16 @@ export class StaleIndexes {
     );
   }
 
+  /** For an index with an unsorted run (long-entries.ts). One build is sure to mend that. */
+  noteUnsorted(index: IndexName): void {
+    this.#unsorted.add(keyOf(index));
+  }
+
   /** Returns whether the index has to be built again, and counts on the caller to do that. */
   take(index: IndexName): boolean {
+    const isUnsorted = this.#unsorted.delete(keyOf(index));
     const finding = this.#findings.get(keyOf(index));
-    if (finding?.state !== 'stale') return false;
+    if (finding?.state !== 'stale') return isUnsorted;
     finding.state = 'rebuilt';
     return true;
   }

@@ -1,6 +1,11 @@
-import { serdes } from '@odradek/client/serdes';
 import type { Selection } from '../../../queries/selection.ts';
-import { SUMMARY_KEY, chainIn, headOf, type Summary } from '../../../queries/virtual-topic.ts';
+import {
+  SUMMARY_KEY,
+  chainIn,
+  headOf,
+  summaryIn,
+  type Summary,
+} from '../../../queries/virtual-topic.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { isClearlyBefore, type Reached } from '../../undone.ts';
@@ -314,7 +319,7 @@ export class Answer {
   #summary(): Summary {
     const bytes = this.rows.get(SUMMARY_KEY)?.value;
     if (bytes && bytes !== this.#parsed?.[0])
-      this.#parsed = [bytes, serdes.json.deserialize(bytes) as Summary];
+      this.#parsed = [bytes, summaryIn(bytes, this.known.selection)];
     return bytes ? this.#parsed![1] : {};
   }
 

@@ -1,10 +1,9 @@
 /** What the device has for a selection that the server has not answered. The session reads the rows (session/row-search.ts). */
-import { serdes } from '@odradek/client/serdes';
 import { ABOVE, valueOfPart } from '../../../queries/index-key.ts';
 import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, type Selection } from '../../../queries/selection.ts';
 import { storedKeyOf } from '../../../queries/tables.ts';
-import { SUMMARY_KEY, nameOf, type Summary } from '../../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, nameOf, summaryIn } from '../../../queries/virtual-topic.ts';
 import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
@@ -148,7 +147,7 @@ export class Pass {
       ownSequence = Math.max(ownSequence, copy.ownSequence);
       if (row === undefined) known.lacksRow = true;
       else if (key === SUMMARY_KEY && selection.limit < Infinity)
-        Object.assign(known, serdes.json.deserialize(row.value!) as Summary);
+        Object.assign(known, summaryIn(row.value!, selection));
       else if (selection.indexing === 'output' && row.offset <= copy.offset)
         known.isForeign ||=
           hasPlace(this.#topic, selection, row) &&

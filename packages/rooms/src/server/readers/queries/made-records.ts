@@ -1,5 +1,7 @@
 /** The records of an answer that are not in the log. */
 import { utf8Encode } from '@odradek/protocol/core';
+import { edgeBehind } from '../../../queries/cut-keys.ts';
+import { TEXT_GOES_ON } from '../../../queries/index-key.ts';
 import { patchOf } from '../../../queries/relations/summary-patch.ts';
 import { SUMMARY_KEY, type Summary } from '../../../queries/virtual-topic.ts';
 import { hashOfText } from '../../../records/digest.ts';
@@ -17,8 +19,14 @@ export const positionOf = (partition: FollowedPartition): Position => ({
 export const blankRecord = ({ offset, timestampMs }: Position): LogRecord =>
   new LogRecord({ offset, timestampMs, key: null, value: null, headers: NO_HEADERS });
 
-const textOf = ({ count, last, links, groups }: Summary): string =>
-  JSON.stringify({ count, last, links, groups });
+/** Of a window. `last` is as in `Summary`. */
+export function summaryUpTo(last: string | undefined, isDescending: boolean): Summary {
+  if (last === undefined) return {};
+  return last.includes(TEXT_GOES_ON) ? { last, lastRun: edgeBehind(last, isDescending) } : { last };
+}
+
+const textOf = ({ count, last, lastRun, links, groups }: Summary): string =>
+  JSON.stringify({ count, last: lastRun ?? last, wholeLast: lastRun && last, links, groups });
 
 /**
  * Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. With `before`, which

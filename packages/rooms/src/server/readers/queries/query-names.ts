@@ -2,6 +2,7 @@
 import type { App } from '../../../app/rules.ts';
 import { tableOf, tablesOf } from '../../../app/tables.ts';
 import { mismatchIn } from '../../../queries/comparisons.ts';
+import { isCut } from '../../../queries/cut-keys.ts';
 import { whyNoLink } from '../../../queries/relations/plan.ts';
 import {
   SAMPLE_LINK,
@@ -204,7 +205,11 @@ function parsed(topic: string, name: string): Selection | undefined {
         ? selection
         : undefined;
     const named = selection.limit === Infinity ? wholeTable(selection.table) : selection;
-    return isValid(selection) && name === nameOf(topic, named) ? selection : undefined;
+    if (!isValid(selection) || name !== nameOf(topic, named)) return undefined;
+    const { fields, indexing, ranges, prefixes, filter } = selection;
+    const isOfCutKeys =
+      !(indexing ?? prefixes ?? filter) && ranges.flat().some((it) => isCut(it, fields.length));
+    return isOfCutKeys ? { ...selection, indexing: 'cut' } : selection;
   } catch {
     return undefined;
   }

@@ -1,4 +1,5 @@
 /** The first rows of a selection. It knows their places, and that of one more, but holds no values. */
+import { edgeBehind } from '../../../queries/cut-keys.ts';
 import { countInFront } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
@@ -21,11 +22,20 @@ import {
   type SnapshotTools,
   type Tools,
 } from './answer.ts';
-import { positionOf, tombstoneOf } from './made-records.ts';
+import { positionOf, summaryUpTo, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
 import { digestOfRows, lackedRows, seemsToHave } from './settled-rows.ts';
 import type { Lending } from './shared-rows.ts';
 import { WindowSnapshot, type Place } from './window-snapshot.ts';
+
+/**
+ * A few rows with huge texts must not use up their readers' memory. So a window whose index keys have more than so many
+ * characters beyond `KEPT_LENGTH` keeps only their beginnings. It then has to read its rows again whenever one comes or changes.
+ */
+const LONG_CHARACTERS_MAX = 256 * 1024;
+const KEPT_LENGTH = 1024;
+
+const excessOf = ({ indexKey }: Place): number => Math.max(0, indexKey.length - KEPT_LENGTH);
 
 /** Each of the two maps pays for half of a row. */
 const bytesOf = (place: Place | undefined): number =>
@@ -51,6 +61,10 @@ export class WindowAnswer implements Answer {
   /** After a suspension it reads its rows only when one of them changes. */
   #asleep: SavedAnswer | undefined;
   #placeBytes = 0;
+  /** The sum of `excessOf` for `#places`. */
+  #longCharacters = 0;
+  /** How many of them are shortened. The last two never are, because the summary and the cursor need their keys. */
+  #shortened = 0;
   /** The price of its steps since its work has begun. */
   #scanned = 0;
   /** How many records it has sent since the page fell behind, or since its last snapshot. Undefined while the page keeps up. */
@@ -66,7 +80,7 @@ export class WindowAnswer implements Answer {
     this.#lending = outlet.lend?.(this.#sent);
     this.#asleep = saved;
     if (saved || after !== undefined) this.#unsettled = beginning;
-    if (saved) this.#cursor.moveTo(saved.edge);
+    if (saved) this.#cursor.moveTo(this.#shortEdge(saved.edge));
   }
 
   get ranges(): readonly IndexRange[] {
@@ -92,7 +106,7 @@ export class WindowAnswer implements Answer {
 
   get summary(): Summary | undefined {
     if (this.#asleep) return undefined;
-    return this.#next ? { last: this.#places.at(-2)!.indexKey } : {};
+    return summaryUpTo(this.#next && this.#places.at(-2)!.indexKey, this.#selection.isDescending);
   }
 
   get pastRows(): PastRows | undefined {
@@ -126,8 +140,9 @@ export class WindowAnswer implements Answer {
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
     const placed = this.#cursor.find(after, to, this.#viewer);
-    if (placed) this.#put(placed.indexKey, placed.row);
-    else this.#remove(key);
+    if (!placed) this.#remove(key);
+    else if (this.#shortened > 0) this.doubt();
+    else this.#put(placed.indexKey, placed.row);
   }
 
   flush(): void {
@@ -187,7 +202,12 @@ export class WindowAnswer implements Answer {
   }
 
   save(): SavedAnswer {
-    return this.#asleep ?? { digest: this.digest, edge: this.#cursor.edge };
+    return this.#asleep ?? { digest: this.digest, edge: this.#shortEdge(this.#cursor.edge) };
+  }
+
+  /** While it sleeps, it may hear of more changes than it needs. */
+  #shortEdge(edge: string | undefined): string | undefined {
+    return edge && edgeBehind(edge, this.#selection.isDescending);
   }
 
   /** The row behind the window. */
@@ -232,8 +252,10 @@ export class WindowAnswer implements Answer {
       // A view that looks at more than its arguments may answer otherwise by now.
       const whole = row && new LogRecord({ room, row });
       const shown = whole && this.#viewer ? this.#viewer.view(whole) : whole;
-      if (shown && digestTimeOf(shown) === place.timestampMs) this.#put(place.indexKey, shown);
-      else this.#remove(key);
+      if (!shown || digestTimeOf(shown) !== place.timestampMs) this.#remove(key);
+      else if (this.#shortened === 0) this.#put(place.indexKey, shown);
+      else if (shown.offset === place.offset) this.#note(key, shown);
+      else this.doubt();
       read++;
       bytes += row?.encoded.length ?? 0;
     }
@@ -245,7 +267,15 @@ export class WindowAnswer implements Answer {
     if (this.#due.size === 0 || !this.#isLosing) return;
     if (this.#lacksRows || this.#unsettled || outlet.partition.router.rounds.isOpen(outlet.room))
       return;
-    this.#snapshot = new WindowSnapshot(outlet, tools, store, this, this.#rows(), this.#due);
+    this.#snapshot = new WindowSnapshot(
+      outlet,
+      tools,
+      store,
+      this,
+      this.#rows(),
+      this.#due,
+      this.#selection.isDescending,
+    );
     this.#sentCount = 0;
   }
 
@@ -290,11 +320,13 @@ export class WindowAnswer implements Answer {
     const key = row.key!;
     const place = { key, indexKey, offset: row.offset, timestampMs: digestTimeOf(row) };
     this.#remove(key);
-    this.#places.splice(this.#indexOf(place), 0, place);
+    // Only a scan adds a row to shortened places, and that row comes last.
+    this.#places.splice(this.#shortened > 0 ? Infinity : this.#indexOf(place), 0, place);
     this.#set(this.#byKey, key, place);
     if (this.#places.length > this.#selection.limit + 1)
       this.#set(this.#byKey, this.#places.pop()!.key, undefined);
     this.#note(key, row);
+    if (this.#longCharacters > LONG_CHARACTERS_MAX) this.#shorten();
     const next = this.#next;
     if (next === undefined) return;
     this.#note(next.key);
@@ -304,10 +336,25 @@ export class WindowAnswer implements Answer {
   #remove(key: string): void {
     const [place, next] = [this.#byKey.get(key), this.#next];
     if (place === undefined) return;
-    this.#places.splice(this.#indexOf(place), 1);
+    this.#places.splice(
+      this.#shortened > 0 ? this.#places.lastIndexOf(place) : this.#indexOf(place),
+      1,
+    );
     this.#set(this.#byKey, key, undefined);
     this.#note(key);
     if (next) this.#note(next.key);
+  }
+
+  #shorten(): void {
+    for (let at = 0; at < this.#places.length - 2; at++) {
+      const place = this.#places[at]!;
+      if (excessOf(place) === 0) continue;
+      // A slice would keep the whole text alive.
+      const indexKey = Array.from(place.indexKey.slice(0, KEPT_LENGTH)).join('');
+      this.#places[at] = { ...place, indexKey, isShortened: true };
+      this.#set(this.#byKey, place.key, this.#places[at]);
+      if (this.#sent.get(place.key) === place) this.#set(this.#sent, place.key, this.#places[at]);
+    }
   }
 
   #indexOf({ indexKey }: Place): number {
@@ -334,6 +381,10 @@ export class WindowAnswer implements Answer {
     const before = map.get(key);
     this.#placeBytes += bytesOf(place) - bytesOf(before);
     if (map === this.#sent) this.#lending?.onChange(before, place);
+    else {
+      this.#longCharacters += (place ? excessOf(place) : 0) - (before ? excessOf(before) : 0);
+      this.#shortened += Number(!!place?.isShortened) - Number(!!before?.isShortened);
+    }
     if (place) map.set(key, place);
     else map.delete(key);
   }

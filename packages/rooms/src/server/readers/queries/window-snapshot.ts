@@ -10,13 +10,15 @@ import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { Answer, Outlet, PastState, SnapshotTools } from './answer.ts';
-import { positionOf } from './made-records.ts';
+import { positionOf, summaryUpTo } from './made-records.ts';
 import { PastRows, type PastRow } from './past-rows.ts';
 
 /** Where a row of a window is. Its time is a result of `digestTimeOf`. */
 export interface Place extends Position {
   readonly key: string;
+  /** Only its beginning, if the place `isShortened`. */
   readonly indexKey: string;
+  readonly isShortened?: true;
 }
 
 export interface WindowPart {
@@ -34,6 +36,7 @@ export class WindowSnapshot implements PastState {
   readonly deletedAt: number;
   readonly rows: PastRows;
   readonly #hasMore: boolean;
+  readonly #isDescending: boolean;
   /** By key, in the order of the window, without the lost rows. */
   readonly #places: Map<string, Place>;
   readonly #absentKeys: string[];
@@ -46,7 +49,9 @@ export class WindowSnapshot implements PastState {
     { digest, summary }: Answer,
     places: readonly Place[],
     due: ReadonlySet<string>,
+    isDescending: boolean,
   ) {
+    this.#isDescending = isDescending;
     this.position = positionOf(outlet.partition);
     this.digest = digest;
     this.ownSequence = tools.ownSequenceIn(store);
@@ -63,7 +68,7 @@ export class WindowSnapshot implements PastState {
 
   /** It names the last row that is left, because the index key of a lost row has some of that row's values. */
   get summary(): Summary {
-    return this.#hasMore ? { last: [...this.#places.values()].at(-1)!.indexKey } : {};
+    return summaryUpTo(this.#lastPlace?.indexKey, this.#isDescending);
   }
 
   get bytes(): number {
@@ -74,9 +79,11 @@ export class WindowSnapshot implements PastState {
     return this.rows.hasLostRows;
   }
 
-  /** Without any row, a summary could not say that there are more. */
+  /** Without a last row and its whole index key, a summary could not say that there are more. */
   get isBroken(): boolean {
-    return this.rows.isBroken || (this.#hasMore && this.#places.size === 0);
+    if (this.rows.isBroken) return true;
+    if (!this.#hasMore || !this.rows.hasLostRows) return false;
+    return this.#lastPlace?.isShortened ?? this.#places.size === 0;
   }
 
   get isSent(): boolean {
@@ -91,6 +98,11 @@ export class WindowSnapshot implements PastState {
   take(view: View): WindowPart {
     const { records, count } = this.rows.take(view, this.position.offset);
     return { absentKeys: this.#absentKeys.splice(0), records, count };
+  }
+
+  /** Undefined unless more rows follow. */
+  get #lastPlace(): Place | undefined {
+    return this.#hasMore ? [...this.#places.values()].at(-1) : undefined;
   }
 
   #onLost({ key, offset, digestTime }: PastRow): void {

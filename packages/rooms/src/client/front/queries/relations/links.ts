@@ -1,6 +1,6 @@
 /** Reads the summary of a relation's answer. */
 import { partOfLink, type LinkSummary, type Step } from '../../../../queries/relations/steps.ts';
-import { TEXT_LENGTH_MAX, partsOf, valueOfPart } from '../../../../queries/index-key.ts';
+import { partsOf, valueOfPart } from '../../../../queries/index-key.ts';
 import { isWithin, withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
 import { rangesUpTo, type KnownLinks } from '../coverage.ts';
 
@@ -26,8 +26,6 @@ function knownLinksOf(step: Step, links: readonly LinkSummary[]): KnownLinks {
   function covers(indexKey: string): boolean {
     // A value of another type than the link's lies outside of that link's ranges.
     const link = `${valueOfPart(partsOf(indexKey)[0]!)}`;
-    // The part of a long text does not tell the whole text.
-    if (link.length > TEXT_LENGTH_MAX) return isWithin(covered.ranges, indexKey);
     return byLink.has(link) && isWithin(rangesOf(step, [[link, byLink.get(link)!]]), indexKey);
   }
   return { covered, covers, byLink };

@@ -22,6 +22,7 @@ import type { View } from '../../../admission/views.ts';
 import type { IndexCursor, PlacedRow, Viewer } from '../../../log/index-cursor.ts';
 import { LogRecord } from '../../../log/log-record.ts';
 import { cursorOf, type RowChange } from '../answer.ts';
+import { summaryUpTo } from '../made-records.ts';
 import { viewerIn, type ChainLevel, type Intervals, type LevelHost } from './level.ts';
 import { Probes } from './probes.ts';
 
@@ -97,7 +98,7 @@ export class SievedLevel implements ChainLevel {
 
   get summary(): Summary {
     const last = this.#next && this.#passing[this.#root.limit - 1]!.indexKey;
-    return { ...(last !== undefined && { last }), links: [] };
+    return { ...summaryUpTo(last, this.#root.isDescending), links: [] };
   }
 
   apply(change: RowChange): void {
