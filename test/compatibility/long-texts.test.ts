@@ -1,4 +1,4 @@
-/** The stores and pages of release 0.3.0 know only the first 256 characters of an indexed text. */
+/** The stores and pages of release 0.3.0 know only the first 256 characters of an indexed text. e2e10159 is the first with all. */
 import { hostJobs } from '@odradek/simulator/testing';
 import { ClientPage, RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
@@ -16,6 +16,7 @@ const keysOf = (rows: readonly { key: string }[]): string => rows.map(({ key }) 
 it.each([
   ['2050c415', 'a list', { index }, 'abcdefgh', true],
   ['2050c415', 'one text', { index, where: { url: urlOf('c') } }, 'c', true],
+  ['e2e10159', 'a list', { index }, 'abcdefgh', false],
 ])('reads in order what %s has stored, for %s', async (commit, _, options, keys, isBuiltAgain) => {
   await using folder = await temporaryFolder();
   await unpack(await storedData(`long-texts-${commit}`), folder.path);
