@@ -52,7 +52,11 @@ export async function misjudged(site: Site, machineOfOther: string): Promise<str
       check('a page', room, isAnswered ? [...rows.values()] : undefined);
       front.room(room).leave();
       const asked = node.server!.room(room).query('tasks', { user: { id: user } });
-      check('a call', room, (await world.result(asked.catch(unlessDenied))) as Rows);
+      // A call is refused for these rows only after the rule has allowed it.
+      const answer = asked.catch((error) =>
+        mayLackRows && error.errorName === 'ServerOutdated' ? [] : unlessDenied(error),
+      );
+      check('a call', room, (await world.result(answer)) as Rows);
     }
     page.crash();
   }

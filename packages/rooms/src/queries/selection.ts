@@ -48,6 +48,10 @@ export interface CheckedSelection {
   readonly mismatch: string | undefined;
 }
 
+/** Whether the answer depends on the values of rows, which cannot be read in a later version. */
+export const needsValues = ({ fields, filter, grouping }: Selection): boolean =>
+  fields.length > 0 || !!(filter ?? grouping);
+
 export const wholeTable = (table: string): Selection => ({
   table,
   fields: [],

@@ -4,8 +4,10 @@ import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
 import {
   childOf,
+  children,
   count,
   mutation,
+  parent,
   preloadedQuery,
   query,
   table,
@@ -140,6 +142,58 @@ describe('an answer that lacks the rows of a newer version', () => {
     await restart(newer.app);
     page.setOffline(false);
     expect(await isComplete()).toBe(true);
+  });
+
+  it.each(ASKED)('is not complete if the whole table stands in: %s', async (_, hasView, ask) => {
+    const { world, old, newer, put, load, page } = await start(hasView, ask, 1);
+    await put(newer.tasks, 'b', { n: 2 });
+    const room = page.front().room(ROOM);
+    for (const it of [old.tasks, old.notes]) watched(room.rows(it));
+    await page.lead();
+    await world.wait(30_000);
+    page.setOffline(true);
+    await world.wait(1000);
+    const inMemory = watched(ask(room, old));
+    await world.wait(30_000);
+    expect(inMemory().isComplete).toBe(false);
+    room.leave();
+    expect(await (await load())()).toBe(false);
+  });
+
+  it.each([true, false])('is refused to server code, with a view: %s', async (hasView) => {
+    const { run, server, old, newer, put } = await start(hasView, ASKED[0]![2], 1);
+    await put(newer.tasks, 'b', { n: 2 });
+    await put(old.tasks, 'c', { n: 3 });
+    const room = server().room(ROOM);
+    const { tasks, notes } = old;
+    const user = hasView ? { user: { id: 'bob' } } : {};
+    const filter = { n: { gt: 0 } };
+    const ask = (options: object, of = tasks) => room.query(of, { ...user, ...options } as never);
+    const withTask = { limit: 9, with: { task: parent(tasks, 'of') } };
+    for (const call of [
+      () => ask({}),
+      () => ask({ index: 'byN', where: { n: 1 } }),
+      () => ask({ filter, limit: 2 }),
+      () => ask(withTask, notes),
+      () => room.count(tasks, { ...user, index: 'byN' }),
+      () => room.count(tasks, { ...user, filter }),
+      () => room.totals(tasks, { ...user, sum: ['n'] }),
+      () => room.read(tasks, user),
+      ...(hasView ? [() => room.get(tasks, 'b', user), () => room.count(notes, user)] : []),
+    ])
+      await expect(run<unknown>(call())).rejects.toMatchObject({ errorName: 'ServerOutdated' });
+    const withNotes = { with: { notes: children(notes, { index: 'byTask', limit: 9 }) } };
+    for (const [options, keys] of [
+      [{ filter, limit: 1 }, 'a'],
+      [{ filter, limit: 1, order: 'desc', ...withNotes }, 'c'],
+      [{ key: { in: ['a', 'c'] } }, 'a,c'],
+      [{ index: 'byN', where: { n: { in: [] } } }, ''],
+    ] as const)
+      expect((await run(ask(options))).map(({ key }) => key).join()).toBe(keys);
+    expect([
+      await run(room.count(tasks)),
+      await run(room.count(notes, { index: 'byTask' })),
+    ]).toEqual([3, 1]);
   });
 
   it('is not complete if the page has got a row that it cannot read', async () => {

@@ -1,5 +1,5 @@
 /** Compares each reader with the model. Each function throws if they differ. */
-import { deepStrictEqual } from 'node:assert';
+import { deepStrictEqual, rejects } from 'node:assert';
 import { count, preloadedQuery } from '@odradek/rooms';
 import { optionsOf, remarksOf } from './app.ts';
 import type { Device } from './device.ts';
@@ -99,15 +99,26 @@ export async function expectServer(
   const { room, release } = site;
   const staff = site.staff as never;
   const seen = site.seenBy(user);
+  const isNewer = ({ version }: { version: number }): boolean => version > versionOf(release);
+  const expectRefusal = (read: Promise<unknown>): Promise<void> =>
+    rejects(read, { errorName: 'ServerOutdated' });
   const got = new Map<string, unknown>();
-  for (const key of site.rows.keys()) {
-    const row = await room.get(staff, key, { user });
+  for (const [key, stored] of site.rows) {
+    const reading = room.get(staff, key, { user });
+    const row = await (isNewer(stored) ? expectRefusal(reading) : reading);
     if (row !== undefined) got.set(key, row.value);
   }
   expectEqual(`get for ${user.id}`, got, seen);
-  expectEqual(`read for ${user.id}`, new Map(pairsOf(await room.read(staff, { user }))), seen);
-  const remarks = await room.read(remarksOf(site.staff) as never, { user });
-  expectEqual(`remarks for ${user.id}`, new Map(pairsOf(remarks)), site.remarksSeenBy(user));
+  const lacksRows = [...site.rows.values()].some(isNewer);
+  const read = room.read(staff, { user });
+  if (lacksRows) await expectRefusal(read);
+  else expectEqual(`read for ${user.id}`, new Map(pairsOf(await read)), seen);
+  const remarks = await room.read(remarksOf(site.staff) as never, { user }).catch((error) => {
+    // Only a remark whose parent has a later version is a reason.
+    if (!lacksRows || error.errorName !== 'ServerOutdated') throw error;
+  });
+  if (remarks)
+    expectEqual(`remarks for ${user.id}`, new Map(pairsOf(remarks)), site.remarksSeenBy(user));
   const everything = await room.preload(staff, { user });
   expectNoneHidden(site, user, 'a preload', secretsIn(JSON.stringify(everything)));
   if (question === undefined) return;
@@ -117,13 +128,16 @@ export async function expectServer(
   const preloaded = await room.preload(staff, { user, query });
   const all: [string, Value][] = answerTo(question, release, seen);
   const first = all.slice(0, question.limit);
+  const subject = `${JSON.stringify(question)} of server code for ${user.id}`;
+  const { rows } = preloadedQuery(undefined, staff, preloaded, query).getSnapshot();
+  expectEqual(`${subject}, preloaded`, pairsOf(rows), first);
+  if (lacksRows) {
+    await expectRefusal(room.query(staff, forUser));
+    return expectRefusal(room.count(staff, forUser));
+  }
   expectEqual(
-    `${JSON.stringify(question)} of server code for ${user.id}`,
-    {
-      rows: pairsOf(await room.query(staff, forUser)),
-      count: await room.count(staff, forUser),
-      preloaded: pairsOf(preloadedQuery(undefined, staff, preloaded, query).getSnapshot().rows),
-    },
-    { rows: first, count: all.length, preloaded: first },
+    subject,
+    { rows: pairsOf(await room.query(staff, forUser)), count: await room.count(staff, forUser) },
+    { rows: first, count: all.length },
   );
 }

@@ -18,7 +18,6 @@ import { keyInTable } from '../../queries/tables.ts';
 import type { Scanned, ScanStep } from '../../store/state/indexes.ts';
 import { PrefixMerge } from '../../store/state/prefix-merge.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import type { StoredRow } from '../../store/state/row-format.ts';
 import { FilterCost } from './filter-cost.ts';
 import { LogRecord } from './log-record.ts';
 import { ParsedRow } from './parsed-row.ts';
@@ -65,6 +64,8 @@ export class IndexCursor {
   ranges: readonly IndexRange[] = [];
   /** Gets each row that the filter refuses during a step. */
   onRefused: ((row: LogRecord) => void) | undefined;
+  /** While it tests a row or asks the view about it: that row's index key. */
+  testing: string | undefined;
   readonly #onNewerRow: (() => void) | undefined;
   readonly #room: string;
   readonly #selection: Scanned;
@@ -122,9 +123,12 @@ export class IndexCursor {
     const bytes = this.#filterCost?.stepBytes;
     const options = { after: this.edge, count, bytes, hasHiddenPlaces: viewer !== undefined };
     const step = indexes.scan(room, this.#selection, { ...options, merge: this.#keptMerge() });
-    this.#noteNewerRows(indexes, step.rows);
-    const place = (whole: LogRecord, ownKey: string | undefined): PlacedRow | undefined =>
-      this.#placed(whole, ownKey, viewer);
+    this.noteUnindexedRows(indexes);
+    const place = (
+      whole: LogRecord,
+      at: string,
+      ownKey: string | undefined,
+    ): PlacedRow | undefined => this.#tested(whole, at, ownKey, viewer);
     const passes = (placed: PlacedRow): boolean => {
       const isPassed = this.#passes(placed);
       if (isPassed) this.#passed++;
@@ -134,7 +138,11 @@ export class IndexCursor {
     };
     function* rows(): Generator<PlacedRow> {
       for (const { indexKey, row, isHiddenPlace } of step.rows) {
-        const placed = place(new LogRecord({ room, row }), isHiddenPlace ? undefined : indexKey);
+        const placed = place(
+          new LogRecord({ room, row }),
+          indexKey,
+          isHiddenPlace ? undefined : indexKey,
+        );
         if (placed?.indexKey === indexKey && passes(placed)) yield placed;
       }
     }
@@ -154,7 +162,7 @@ export class IndexCursor {
     }
     const options = { after: this.edge, count: costMax * KEYS_PER_ROW, merge: this.#keptMerge() };
     const step = store.indexes.count(this.#room, this.#selection, options);
-    this.#noteNewerRows(store.indexes, []);
+    this.noteUnindexedRows(store.indexes);
     return { ...this.#pass(step, 0), count: step.count };
   }
 
@@ -173,7 +181,7 @@ export class IndexCursor {
       viewer && hasPartialRows(indexing) ? hideableIn(viewer.table.value, fields) : []
     ).flatMap((at) => (at < merged ? [] : at - merged));
     const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
-    const placed = passed.length > 0 ? this.#placed(whole, ownKey, viewer) : undefined;
+    const placed = passed.length > 0 ? this.#tested(whole, ownKey, ownKey, viewer) : undefined;
     if (!placed || !passed.includes(placed.indexKey)) return undefined;
     if (!this.#selection.filter) return placed;
     if (placed.row !== whole) return this.#passes(placed) ? placed : undefined;
@@ -208,19 +216,26 @@ export class IndexCursor {
     this.ranges = ranges.map(cut).filter(([from, to]) => from < to);
   }
 
-  #noteNewerRows(
-    indexes: RoomStore['indexes'],
-    rows: readonly { readonly row: StoredRow }[],
-  ): void {
-    if (this.#onNewerRow === undefined) return;
+  /** Each step does this. A row of a later version has no entry, so it may belong anywhere. */
+  noteUnindexedRows(indexes: RoomStore['indexes']): void {
     const selection = this.#selection;
-    const isNewer = ({ record }: StoredRow): boolean =>
-      versionOf(record) > (this.#table?.version ?? 1);
-    if (
-      (indexes.mayLackNewerRows(selection) && indexes.lacksNewerRows(this.#room, selection)) ||
-      (this.#needsValues && rows.some(({ row }) => isNewer(row)))
-    )
+    if (this.#onNewerRow === undefined || selection.ranges.length === 0) return;
+    if (indexes.mayLackNewerRows(selection) && indexes.lacksNewerRows(this.#room, selection))
       this.#onNewerRow();
+  }
+
+  /** As `#placed`, for a row that it has found at the index key `at`. */
+  #tested(
+    whole: LogRecord,
+    at: string,
+    ownKey: string | undefined,
+    viewer: Viewer | undefined,
+  ): PlacedRow | undefined {
+    this.testing = at;
+    if (this.#needsValues && versionOf(whole) > (this.#table?.version ?? 1)) this.#onNewerRow?.();
+    const placed = this.#placed(whole, ownKey, viewer);
+    this.testing = undefined;
+    return placed;
   }
 
   /** Without `ownKey`, a row that is shown whole has no place. */

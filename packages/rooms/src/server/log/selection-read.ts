@@ -8,7 +8,7 @@ import { FilterCost } from './filter-cost.ts';
 import { IndexCursor, type RowView, type Viewer } from './index-cursor.ts';
 import { LogRecord } from './log-record.ts';
 import { ParsedRow } from './parsed-row.ts';
-import { ROWS_PER_STEP } from './select-rows.ts';
+import { ROWS_PER_STEP, isUpTo } from './select-rows.ts';
 
 export interface ChangeReceiver {
   onChange(before: LogRecord | undefined, after: LogRecord | undefined): void;
@@ -40,6 +40,8 @@ export interface Selected {
   readonly groups: readonly PackedGroup[] | undefined;
   /** If more rows follow, the index key of the last one. */
   readonly last: string | undefined;
+  /** Whether a row of a later version, which this server cannot read, may belong to it. */
+  readonly lacksNewerRows: boolean;
 }
 
 export const changesOfRows =
@@ -77,6 +79,8 @@ export class SelectionRead {
   #spent = 0;
   #cursor: IndexCursor;
   #deletedAt: number;
+  /** The first index key at which it could not decide about a row because of a later version. Null stands for any. */
+  #undecidedAt: string | null | undefined;
 
   constructor(store: RoomStore, request: ReadRequest) {
     this.#store = store;
@@ -107,6 +111,16 @@ export class SelectionRead {
     return this.#cursor.isWasteful;
   }
 
+  /** The request's view calls this if it hides a row because of a later version. */
+  readonly onNewerRow = (): void => {
+    const at = this.#cursor.testing ?? null;
+    const before = this.#undecidedAt;
+    const { selection, onNewerRow } = this.#request;
+    if (before === undefined || at === null || (before !== null && isUpTo(selection, at, before)))
+      this.#undecidedAt = at;
+    onNewerRow?.();
+  };
+
   /** Returns the answer if it has it at this moment. */
   step(): Selected | undefined {
     const { room, selection } = this.#request;
@@ -119,7 +133,11 @@ export class SelectionRead {
     if (!this.#isDone) this.cost += this.#scan();
     if (!this.#isDone) return undefined;
     const keys = this.#sortedKeys().slice(0, selection.limit);
+    this.#cursor.noteUnindexedRows(this.#store.indexes);
+    const at = this.#undecidedAt;
+    const end = keys[selection.limit - 1];
     return {
+      lacksNewerRows: at !== undefined && (at === null || !end || isUpTo(selection, at, end)),
       rows: keys.map((key) => this.#rows.get(key)!),
       count: this.#count,
       groups: this.#tally?.packed,
@@ -133,6 +151,7 @@ export class SelectionRead {
     this.#count = 0;
     this.#tally = this.#newTally();
     this.bytes = 0;
+    this.#undecidedAt = undefined;
     this.#cursor = this.#newCursor();
   }
 
@@ -142,8 +161,8 @@ export class SelectionRead {
   }
 
   #newCursor(): IndexCursor {
-    const { room, selection, table, onNewerRow } = this.#request;
-    return new IndexCursor(room, selection, table, onNewerRow);
+    const { room, selection, table } = this.#request;
+    return new IndexCursor(room, selection, table, this.onNewerRow);
   }
 
   get #isDone(): boolean {

@@ -71,11 +71,18 @@ async function readInSteps(
   const selection = { ...request.selection, limit: Math.min(request.selection.limit, rowsMax) };
   await whenIndexed(partition, room, selection);
   const store = await partition.ask((it) => it);
-  const view = viewFor(services, request);
+  const view = viewFor(services, { ...request, onNewerRow: () => read.onNewerRow() });
   const ancestry = user && ancestryOf(services.app, services.app.rulesOf(room)?.view, table.name);
   const changes =
     ancestry && childChanges({ services, partition, store, room }, ancestry, selection, user);
-  const read = new SelectionRead(store, { room, table, selection, view, changes, onNewerRow });
+  const read: SelectionRead = new SelectionRead(store, {
+    room,
+    table,
+    selection,
+    view,
+    changes,
+    onNewerRow,
+  });
   const account = user && services.accounts.enter(user.id);
   const isWhole = (): boolean => !partition.router.rounds.isOpen(room);
   const step = (): (Answer & { readonly isWhole: boolean }) | undefined => {
@@ -129,6 +136,16 @@ export function viewFor(
     ? shownTo(services, kind, topic, user)
     : viewOf(services, user, room, topic, name, onNewerRow);
 }
+
+/** Server code may decide by a result, so it gets none that could lack a row. */
+export const newerRowsError = ({ room, table }: Pick<SelectRequest, 'room' | 'table'>): RoomError =>
+  new RoomError(
+    {
+      errorName: 'ServerOutdated',
+      reason: `the result for ${table.name} depends on a row of a newer version of the app, which this server cannot read`,
+    },
+    room,
+  );
 
 const tooLarge = ({ room, table }: SelectRequest, most: string): RoomError =>
   new RoomError(

@@ -12,6 +12,7 @@ import { joinName, splitName } from '../../queries/tables.ts';
 import { readBy } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import { isNewer } from '../admission/gate.ts';
 import type { View } from '../admission/views.ts';
 import { LinkWarnings } from '../link-warnings.ts';
 import { IndexCursor, type PlacedRow } from '../log/index-cursor.ts';
@@ -49,11 +50,14 @@ export interface RelatedRows<Row = LogRecord> {
   readonly related: readonly (readonly Group<Row>[])[];
 }
 
+interface Answer extends RelatedRows {
+  readonly position: Position;
+  /** As in `Selected`. */
+  readonly lacksNewerRows: boolean;
+}
+
 /** The answer has all that was acknowledged before the call. */
-export async function selectRelated(
-  services: Services,
-  request: RelatedRequest,
-): Promise<RelatedRows & { readonly position: Position }> {
+export async function selectRelated(services: Services, request: RelatedRequest): Promise<Answer> {
   const { room, table, selection, branches, user } = request;
   const { partition } = services.logs.of(splitName(table.name)[0], room);
   const untilMs = services.clock.monotonicMs() + ROUND_SILENCE_MS_MAX;
@@ -61,10 +65,14 @@ export async function selectRelated(
   if (user) await checkRight(services, user, room);
   const account = user && services.accounts.enter(user.id);
   const links = new LinkWarnings(services.warnings, partition, room);
-  const readOnce = (store: RoomStore): RelatedRows & { readonly position: Position } => {
+  const readOnce = (store: RoomStore): Answer => {
     const read = new RelatedRead(services, request, store, links);
     try {
-      return { ...read.all(), position: positionOf(partition) };
+      return {
+        ...read.all(),
+        position: positionOf(partition),
+        lacksNewerRows: read.lacksNewerRows,
+      };
     } finally {
       account?.allowance.take('scannedRowsPerSecond', read.cost);
     }
@@ -103,6 +111,8 @@ interface Source {
 
 class RelatedRead {
   cost = 0;
+  /** Is set back after a row that cannot change the result. */
+  lacksNewerRows = false;
   #bytes = 0;
   readonly #services: Services;
   readonly #request: RelatedRequest;
@@ -115,6 +125,11 @@ class RelatedRead {
     this.#request = request;
     this.#store = store;
   }
+
+  readonly #onNewerRow = (): void => {
+    this.lacksNewerRows = true;
+    this.#request.onNewerRow?.();
+  };
 
   all(): RelatedRows {
     const { selection, branches } = this.#request;
@@ -137,7 +152,10 @@ class RelatedRead {
     const [topic] = splitName(this.#request.table.name);
     const table = tableOf(this.#services.app, topic, name);
     if (table === undefined) throw new RangeError(`the app has no table ${joinName(topic, name)}`);
-    return { table, view: viewFor(this.#services, { ...this.#request, table }) };
+    return {
+      table,
+      view: viewFor(this.#services, { ...this.#request, table, onNewerRow: this.#onNewerRow }),
+    };
   }
 
   /** The result tells whether a candidate passes. */
@@ -151,17 +169,23 @@ class RelatedRead {
       known[at]!.set(link, found);
       return found;
     };
-    return (row) => verdictOf(sieve.rule, factsOf(table, sieve, row, this.#checks), exists)!;
+    return (row) => {
+      if (isNewer(table, row)) this.#onNewerRow();
+      return verdictOf(sieve.rule, factsOf(table, sieve, row, this.#checks), exists)!;
+    };
   }
 
   #hasRow({ table, view }: Source, selection: Selection): boolean {
-    const cursor = new IndexCursor(this.#request.room, selection, table, this.#request.onNewerRow);
+    const cursor = new IndexCursor(this.#request.room, selection, table, this.#onNewerRow);
+    const { lacksNewerRows } = this;
     for (const start = this.cost; !cursor.isAll; this.#checkLimits()) {
       const wanted = Math.min(ROWS_PER_STEP, 1 + this.cost - start);
       const { rows, cost } = cursor.read(this.#store, wanted, view && { table, view });
       const [first] = rows;
       this.cost += cost;
-      if (first) return true;
+      if (first === undefined) continue;
+      this.lacksNewerRows = lacksNewerRows;
+      return true;
     }
     return false;
   }
@@ -174,10 +198,11 @@ class RelatedRead {
     passes?: (row: LogRecord) => boolean,
   ): Group {
     const { limit } = selection;
-    const cursor = new IndexCursor(this.#request.room, selection, table, this.#request.onNewerRow);
+    const cursor = new IndexCursor(this.#request.room, selection, table, this.#onNewerRow);
     const viewer = view && { table, view };
     const found: PlacedRow[] = [];
     let count = 0;
+    let lackedAtLimit: boolean | undefined;
     // The steps grow while a view or a filter refuses what they find.
     for (const start = this.cost; !cursor.isAll && found.length <= limit; this.#checkLimits())
       if (limit === 0) {
@@ -192,8 +217,10 @@ class RelatedRead {
           if (passes && !passes(placed.row)) continue;
           if (found.push(placed) > limit) break;
           this.#bytes += placed.row.sizeBytes;
+          if (found.length === limit) lackedAtLimit = this.lacksNewerRows;
         }
       }
+    this.lacksNewerRows = lackedAtLimit ?? this.lacksNewerRows;
     const hasMore = found.splice(limit).length > 0;
     const end =
       limit === 0 ? count : hasMore ? found.at(-1)!.indexKey.slice(part.length) : undefined;

@@ -9,7 +9,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import { mapRows } from '../log/room-rows.ts';
 import { ROWS_PER_STEP } from '../log/select-rows.ts';
 import { latestOffsets } from '../readers/latest-rows.ts';
-import { selectOnce } from '../readers/select-once.ts';
+import { newerRowsError, selectOnce } from '../readers/select-once.ts';
 import type { Services } from '../services.ts';
 
 export interface RoomRead extends InTopic {
@@ -58,13 +58,14 @@ export async function rowsOfTable(
 ): Promise<LogRecord[]> {
   const selection = wholeTable(splitName(table.name)[1]);
   const limits = { rowsMax: Number.MAX_SAFE_INTEGER, bytesMax: Infinity };
-  const { rows } = await selectOnce(services, {
+  const { rows, lacksNewerRows } = await selectOnce(services, {
     room,
     table,
     selection,
     user,
     ...limits,
   });
+  if (lacksNewerRows) throw newerRowsError({ room, table });
   return rows.sort((a, b) => a.offset - b.offset);
 }
 

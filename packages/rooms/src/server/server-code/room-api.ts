@@ -130,7 +130,8 @@ export interface ServerRoom {
   ): Promise<ServerRecord<V>[]>;
   /**
    * Some rows of one moment, in the order of an index. It waits while the index is being built. Rejects with a
-   * `RoomError`: 'TooLarge' above 10,000 rows or 64 MiB, and with a `user` as `preload` does.
+   * `RoomError`: 'TooLarge' above 10,000 rows or 64 MiB, 'ServerOutdated' if a row of a newer version may belong to the
+   * result, and with a `user` as `preload` does.
    */
   query<In, Out, I extends Indexes, U extends User, W extends Relations<Out> = never>(
     from: Queryable<In, Out, I> | string,

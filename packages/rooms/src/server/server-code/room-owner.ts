@@ -26,7 +26,7 @@ import { ownerWrites, type RoomWrite } from './owner-writes.ts';
 import { readAsUser, type UserRead } from './user-reads.ts';
 import { preload, type PreloadRequest } from '../readers/preload.ts';
 import type { Selected } from '../log/selection-read.ts';
-import { selectOnce, type SelectRequest } from '../readers/select-once.ts';
+import { newerRowsError, selectOnce, type SelectRequest } from '../readers/select-once.ts';
 import { selectRelated, type RelatedRequest, type RelatedRows } from '../readers/select-related.ts';
 import type { Services } from '../services.ts';
 
@@ -83,16 +83,19 @@ export function roomOwner(
     select: atRoom(services, 'select', async (request) => {
       const table = ownTopic(app, request);
       const limits = { rowsMax: QUERY_ROWS_MAX, bytesMax: QUERY_BYTES_MAX };
-      const { rows, count, groups } = await selectOnce(services, { ...request, table, ...limits });
+      const selected = await selectOnce(services, { ...request, table, ...limits });
+      if (selected.lacksNewerRows) throw newerRowsError({ room: request.room, table });
+      const { rows, count, groups } = selected;
       return { rows, count, groups };
     }),
     selectRelated: atRoom(services, 'select related', async (request) => {
       const table = ownTopic(app, request);
-      const { own, related } = await selectRelated(services, {
+      const { own, related, lacksNewerRows } = await selectRelated(services, {
         ...request,
         table,
         bytesMax: QUERY_BYTES_MAX,
       });
+      if (lacksNewerRows) throw newerRowsError({ room: request.room, table });
       return { own, related };
     }),
     preload: atRoom(services, 'preload', (request) =>

@@ -22,6 +22,8 @@ import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/ta
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { problemOfKey } from '../../records/keys.ts';
 import { decodeRecords } from '../../wire/records.ts';
+import { isNewer } from '../admission/gate.ts';
+import { newerRowsError } from '../readers/select-once.ts';
 import { editOf } from '../../records/changes.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type {
@@ -287,6 +289,8 @@ export class TrustedRoom implements ServerRoom {
     records: readonly RoomRecord[],
     onUnfit: RoomReadOptions['onUnfit'],
   ): Promise<ServerRecord<V>[]> {
+    if (onUnfit === undefined && records.some((it) => isNewer(topic, it)))
+      throw newerRowsError({ room: this.name, table: topic });
     const results = await Promise.allSettled(
       records.map(async (record) => {
         const { value } = lifted(topic, record);

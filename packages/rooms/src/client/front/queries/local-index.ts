@@ -1,9 +1,10 @@
 import { placeIn } from '../../../queries/selected-rows.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import { OrderedMap } from '../../store/ordered-map.ts';
 import type { Entry, Table } from '../../store/table.ts';
-import type { AnyTopic } from '../messages.ts';
+import { isNewer, type AnyTopic } from '../messages.ts';
 
 type Placed = readonly [indexKey: string, row: CopiedRecord];
 
@@ -12,6 +13,9 @@ export class LocalIndex {
   /** By stored key: where the rows with pending changes are now, and where the server has them. */
   readonly pending = new Map<string, readonly [now?: string, confirmed?: string]>();
   readonly selection: Selection;
+  /** The stored keys of the table's rows that have a later version than this page. */
+  readonly newer = new Set<string>();
+  readonly #table: AnyTopic;
   /** The index keys at which the last change of the table has changed rows. */
   touched: string[] = [];
   /** The number of those changes so far. */
@@ -24,6 +28,7 @@ export class LocalIndex {
 
   constructor(table: AnyTopic, selection: Selection) {
     this.selection = selection;
+    this.#table = table;
     this.#placeOf = (key, row) => placeIn(table, selection, key, row);
   }
 
@@ -37,6 +42,9 @@ export class LocalIndex {
       if (place === undefined) this.#places.delete(key);
       else this.#places.set(key, place);
       this.#set(place, now?.record);
+      const isOfTable = tableOfKey(key) === this.selection.table;
+      if (isOfTable && now?.record && isNewer(this.#table, now.record)) this.newer.add(key);
+      else this.newer.delete(key);
       if (now?.isPending) this.pending.set(key, [place, this.#placeOf(key, now.confirmed)]);
       else this.pending.delete(key);
     }

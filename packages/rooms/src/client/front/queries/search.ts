@@ -1,8 +1,8 @@
 /** What the device has for a selection that the server has not answered. The session reads the rows (session/row-search.ts). */
 import { ABOVE, valueOfPart } from '../../../queries/index-key.ts';
 import { mayHaveRowsOf } from '../../../queries/overlap.ts';
-import { isWithin, type Selection } from '../../../queries/selection.ts';
-import { storedKeyOf } from '../../../queries/tables.ts';
+import { isWithin, needsValues, type Selection } from '../../../queries/selection.ts';
+import { storedKeyOf, tableOfKey } from '../../../queries/tables.ts';
 import { SUMMARY_KEY, nameOf, summaryIn } from '../../../queries/virtual-topic.ts';
 import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
@@ -10,7 +10,7 @@ import type { SharedRow } from '../../storage/row-set-format.ts';
 import { isSameRecord } from '../../store/same-record.ts';
 import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
-import type { AnyTopic } from '../messages.ts';
+import { isNewer, type AnyTopic } from '../messages.ts';
 import type { Wanted } from '../wants.ts';
 import { coveredBy, coveredPartOf, rangesUpTo, type Known, type Span } from './coverage.ts';
 import { floorsOf } from './floors.ts';
@@ -136,6 +136,9 @@ export class Pass {
     const copies = holders.flatMap((id) => this.#copies.get(id) ?? []);
     if (copies.length === 0) return;
     if (row === undefined) this.#disproved.add(key);
+    const table = this.#topic.tables?.get(this.#selection.table) ?? this.#topic;
+    const isOfTable = tableOfKey(key) === this.#selection.table;
+    const isUnreadable = row && isOfTable && needsValues(this.#selection) && isNewer(table, row);
     let rank = Math.max(offset, row?.offset ?? -1);
     let until = rank;
     let atMs = 0;
@@ -145,7 +148,7 @@ export class Pass {
       until = Math.max(until, copy.heardOffset);
       atMs = Math.max(atMs, atMsOf(copy));
       ownSequence = Math.max(ownSequence, copy.ownSequence);
-      if (row === undefined) known.lacksRow = true;
+      if (row === undefined || isUnreadable) known.lacksRow = true;
       else if (key === SUMMARY_KEY && selection.limit < Infinity)
         Object.assign(known, summaryIn(row.value!, selection));
       else if (selection.indexing === 'output' && row.offset <= copy.offset)

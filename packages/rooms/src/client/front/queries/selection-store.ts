@@ -1,5 +1,5 @@
 import { comparisonsIn } from '../../../queries/comparisons.ts';
-import type { Selection } from '../../../queries/selection.ts';
+import { needsValues, type Selection } from '../../../queries/selection.ts';
 import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
@@ -343,9 +343,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   /** Whether other answers have all rows up to an index key (`coversAtOnce`). While the server can answer, that is not worth finding out. */
   protected isCovered(since: number, last?: string): boolean {
+    const { held, table, selection } = this;
     return (
       this.room.status().connection === 'offline' &&
-      coversAtOnce(this.held.known.values(), this.selection, since, last)
+      !(needsValues(selection) && held.indexOf(table, selection).newer.size > 0) &&
+      coversAtOnce(held.known.values(), selection, since, last)
     );
   }
 
