@@ -29,6 +29,7 @@ export interface Division {
   readonly isNamed: boolean;
   /** Whether a sample value in the hidden fields has an effect in a made-up row. */
   readonly reactsToSample: boolean;
+  readonly sample: Fields;
   readonly reactionsOf: (row: Fields) => Reaction;
   /** For a row that has only what the function needs, so that no stored result conceals the effect. */
   readonly bareRowReactsTo: Reaction;
@@ -105,6 +106,7 @@ function divide(topic: AnyTopic, version: number, choice: Choice): Division | un
     seenIn: (row) => without(row, [...Object.keys(row).filter(isHidden), ...added]),
     isNamed: hidden.some((name) => source.includes(name)) || rows.some(asksForHidden),
     reactsToSample: rows.some((row) => reactionsOf(row)(sample)),
+    sample,
     reactionsOf,
     bareRowReactsTo: reactionsOf(Object.fromEntries(needed.map((name) => [name, WILDCARD]))),
   };

@@ -98,13 +98,16 @@ function checkRetired(it: Case): boolean {
 
 /** Hides a row only if a run shows that a guarded field depends on a hidden one. Returns false as `checkLaterRow` does. */
 function checkExcept(it: Case, division: Division, hasRetired: boolean): boolean {
-  const { topic, changes, seen, hidden, isGuarded } = it;
+  const { topic, version, changes, seen, hidden, isGuarded } = it;
   const values = realValuesOf(it);
   if (!division.isNamed && !division.reactsToSample && !hasRetired) {
     // The function seems only to pass the hidden fields on, which a few runs with the row's own values confirm.
-    if (division.reactionsOf(seen)(values) || division.bareRowReactsTo(values))
+    const reactsTo = division.reactionsOf(seen);
+    if (reactsTo(values) || division.bareRowReactsTo(values))
       refuse(topic, fieldFromRealValues(it, seen));
-    return true;
+    // A helper may use them only in rows like this one, and a write may have changed them since.
+    const isAsked = new MigrationTrial(topic, version, seen).asksFor(hidden);
+    if (!isAsked && !reactsTo(division.sample)) return true;
   }
   if (testedOutcome(it) !== undefined) return true;
   const real = { ...seen, ...values };

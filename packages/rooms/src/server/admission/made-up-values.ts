@@ -11,7 +11,12 @@ const CHOICES_MAX = 32;
 const DEPTH_MAX = 4;
 const LENGTH_MAX = 256;
 const ITEMS_MAX = 4;
+const COMPLAINTS_MAX = 256;
+const MESSAGE_LENGTH_MAX = 4096;
+const NO_MEMBER = '?';
 const LITERAL = /(["'`])([^"'`\\\n]{1,64})\1|\b\d+(?:\.\d+)?(?:e\d+)?\b/g;
+
+const complaintsByTopic = /*@__PURE__*/ new WeakMap<AnyTopic, Map<string, Constraints>>();
 
 /**
  * A value that fits most uses, so that a function can get through `row.home.zip.trim()`. Each of its properties and each
@@ -96,8 +101,41 @@ export const wellFormedFields = (topic: AnyTopic, hidden: readonly string[]): Fi
     [0, 1].map((at) => suitableFields(topic, hidden, { at, texts })),
   );
 
+/** Further items for a function that has refused a made-up value. Its error may list the values that it accepts. */
+export const fieldsNamedIn = (message: string, hidden: readonly string[]): Fields[] =>
+  literalsIn(message.slice(0, MESSAGE_LENGTH_MAX)).map((value) =>
+    Object.fromEntries(hidden.map((name) => [name, value])),
+  );
+
 const schemaOf = (topic: AnyTopic, name: string): Constraints =>
-  listedFields(topic)?.get(name) ?? {};
+  listedFields(topic)?.get(name) ?? complaintsOf(topic, name);
+
+/** Without a JSON Schema, only the issues about a wrong value tell the members of an enum. */
+function complaintsOf(topic: AnyTopic, name: string): Constraints {
+  const known = complaintsByTopic.get(topic) ?? new Map<string, Constraints>();
+  if (known.size >= COMPLAINTS_MAX) known.clear();
+  complaintsByTopic.set(topic, known);
+  if (!known.has(name)) {
+    const quoted = literalsIn(issuesAbout(topic, name, NO_MEMBER) ?? '');
+    const members = quoted.filter((it) => issuesAbout(topic, name, it) === '');
+    known.set(name, members.length > 1 ? { enum: members } : {});
+  }
+  return known.get(name)!;
+}
+
+/** What the schema says about this value of a field. Undefined if it cannot be asked. */
+function issuesAbout(topic: AnyTopic, name: string, value: unknown): string | undefined {
+  try {
+    const result = topic.value.schema?.['~standard'].validate({ [name]: value });
+    if (result instanceof Promise) return void result.catch(() => {});
+    const own = result?.issues?.filter(
+      ({ path: [first] = [] }) => (Object(first).key ?? first) === name,
+    );
+    return result && (own ?? []).map(({ message }) => message).join('\n');
+  } catch {
+    return undefined;
+  }
+}
 
 const namedValuesOf = (schema: Constraints): readonly unknown[] =>
   schema.enum ?? schema.examples ?? (schema.const === undefined ? [] : [schema.const]);
@@ -142,8 +180,9 @@ export const sourceOf = ({ value, add = {} }: FieldChanges): string =>
   [value, ...Object.values(add)].filter((it) => typeof it === 'function').join('\n');
 
 /** The texts and numbers in the source of the functions, which are the values that they most likely react to. */
-function literalsOf(changes: FieldChanges): unknown[] {
-  const source = sourceOf(changes);
+const literalsOf = (changes: FieldChanges): unknown[] => literalsIn(sourceOf(changes));
+
+function literalsIn(source: string): unknown[] {
   const literals = Array.from(source.matchAll(LITERAL), ([all, , text]) => text ?? Number(all));
   const usable = literals.filter((it) => typeof it === 'string' || it <= NUMBER_MAX);
   return [...new Set(usable)].slice(0, CHOICES_MAX);

@@ -4,8 +4,9 @@
  */
 import { fieldOf, isPlainObject, isSameValue, type Fields } from '@odradek/client/same-value';
 import { changesTo, withChanges, type FieldChanges } from '@odradek/client/versions';
+import { messageOf } from '@odradek/ports/errors';
 import type { AnyTopic } from '../../app/rules.ts';
-import { WILDCARD, madeUpFields, wellFormedFields } from './made-up-values.ts';
+import { WILDCARD, fieldsNamedIn, madeUpFields, wellFormedFields } from './made-up-values.ts';
 
 export const FIELDS_TRIED_MAX = 64;
 
@@ -37,6 +38,11 @@ export class MigrationTrial {
     const runs = this.#acceptedRuns(madeUpFields(this.#topic, this.#changes, hidden));
     if (runs.length < 2 && hidden.length > 0)
       runs.push(...this.#acceptedRuns(wellFormedFields(this.#topic, hidden)));
+    if (runs.length < 2 && hidden.length > 0) {
+      const named = this.#acceptedRuns(fieldsNamedIn(this.#complaintAbout(hidden), hidden));
+      // One accepted value shows no dependence, and would keep the trials near the real values from running.
+      if (runs.length + named.length > 1) runs.push(...named);
+    }
     const [first, ...others] = runs;
     if (first === undefined) return undefined;
     const { row, result } = first;
@@ -66,6 +72,18 @@ export class MigrationTrial {
     return [...missing];
   }
 
+  /** Whether the functions ask for one of these fields by name. Unlike `missingFields`, it takes one run. */
+  asksFor(names: readonly string[]): boolean {
+    let isAsked = false;
+    const note = (name: string | symbol): void => void (isAsked ||= names.includes(name as string));
+    const handler: ProxyHandler<object> = {
+      has: (row, name) => (note(name), name in row),
+      get: (row, name): unknown => (note(name), Reflect.get(row, name)),
+    };
+    resultOf(watched(this.#changes, handler), this.#row);
+    return isAsked;
+  }
+
   /**
    * For a row that was written after the migration. A function may move only some values, so each field's own value is
    * tried in the field `hidden`. Returns the fields that get their value back in this way.
@@ -79,6 +97,17 @@ export class MigrationTrial {
         isSameValue(fieldOf(resultOf(this.#changes, row) ?? {}, name), value);
       return value !== WILDCARD && gives({ ...rest, [hidden]: value }) && !gives(rest);
     });
+  }
+
+  /** The message with which the functions refuse a made-up text in the hidden fields. */
+  #complaintAbout(hidden: readonly string[]): string {
+    const fields = Object.fromEntries(hidden.map((name) => [name, '?']));
+    try {
+      afterFunctions(this.#changes, { ...this.#row, ...fields });
+      return '';
+    } catch (error) {
+      return messageOf(error);
+    }
   }
 
   #acceptedRuns(variants: readonly Fields[]): { row: Fields; result: Fields }[] {

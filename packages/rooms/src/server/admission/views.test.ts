@@ -26,6 +26,9 @@ const rowOf = (json = '{"id":1,"price":2}', version = 1): LogRecord =>
 const unlisted = (schema: z.ZodType): z.ZodType =>
   ({ '~standard': { ...schema['~standard'], jsonSchema: undefined } }) as never;
 
+/** Its error does not tell what it accepts. */
+const silentEnum = (members: string[]) => z.string().refine((it) => members.includes(it));
+
 const NO_SCHEMA = 'json' as never;
 
 const start = (rule: () => unknown, value: z.ZodType = Order, ...migrations: Migration[]) =>
@@ -717,7 +720,7 @@ describe('an old row whose migration checks a hidden value', () => {
 
   describe('and accepts no made-up one', () => {
     const CODES = ['K1', 'K2'];
-    const check: Check = (value) => z.enum(CODES).parse(value);
+    const check: Check = (value) => silentEnum(CODES).parse(value);
 
     it.each(VERDICTS)('is migrated with the real one under %j, with a warning', (verdict) => {
       const schema = Person.extend({ secret: z.string().optional() });
@@ -728,7 +731,7 @@ describe('an old row whose migration checks a hidden value', () => {
 
     it.each(VERDICTS)('is hidden under %j if the function copies the real one', (verdict) => {
       const codes = ['code-1', 'code-2'];
-      const copying = leaking((value) => z.enum(codes).parse(value));
+      const copying = leaking((value) => silentEnum(codes).parse(value));
       const schema = Person.extend({ secret: z.string().optional() });
       const { texts, warnings } = worldsOf(verdict, schema, copying, codes);
       expect(texts).toEqual([undefined, undefined]);
@@ -833,7 +836,7 @@ describe('a row that was written after a migration', () => {
   const TOP = ['director'];
   const isTop = (row: { grade?: string }): boolean => TOP.includes({ ...row }.grade!);
   const GRADES = ['director', 'directos'];
-  const gradeOf = (value: unknown): string => z.enum(GRADES).parse(value);
+  const gradeOf = (value: unknown): string => silentEnum(GRADES).parse(value);
   const hideGrade = () => ({ except: ['grade'] });
   const statusOf = (old: unknown): string => z.enum(TOP).or(z.literal('old')).parse(old) && 'new';
 
@@ -873,6 +876,46 @@ describe('a row that was written after a migration', () => {
     const { text } = start(hideGrade, Staff, migration);
     expect(text('{"id":1,"status":"lead","floor":8}', 2)).toBeUndefined();
     expect(text('{"id":1,"status":"new","floor":8}', 2)).toBe('{"id":1,"status":"new","floor":8}');
+  });
+
+  const LEAD = ['lead'];
+
+  it.each<[string, (row: { grade?: string }) => boolean]>([
+    ['asks for it', (row) => row.grade === ''],
+    ['copies the row', (row) => ({ ...row }).grade?.length === 1],
+  ])('is hidden if a helper for other rows than the made-up ones %s', (_, helper) => {
+    const migration: Migration = (row) =>
+      LEAD.includes(row.status) ? { ...row, parking: helper(row) } : row;
+    const { text } = start(hideGrade, Staff, migration);
+    expect(text('{"id":1,"status":"lead","parking":true,"grade":"clerk"}', 2)).toBeUndefined();
+    expect(text('{"id":1,"status":"new","grade":"clerk"}', 2)).toBe('{"id":1,"status":"new"}');
+  });
+
+  it.each([z.enum(['clerk', ...TOP]), z3.enum(['clerk', TOP[0]!])])(
+    'is hidden, as is an old one, if only the error of a check lists the values: %#',
+    (Grade) => {
+      const checking =
+        (isLeaking: boolean): Migration =>
+        (row) => ({
+          ...row,
+          parking: Grade.parse(row.grade) === TOP[0] || !isLeaking,
+        });
+      const row = '{"id":1,"parking":true,"grade":"director"}';
+      for (const version of [1, 2]) {
+        expect(start(hideGrade, Staff, checking(true)).text(row, version)).toBeUndefined();
+        const harmless = start(hideGrade, Staff, checking(false));
+        expect(harmless.text(row, version)).toBe('{"id":1,"parking":true}');
+        expect(harmless.warn).not.toHaveBeenCalled();
+      }
+    },
+  );
+
+  it('is hidden after a change of the field, if a schema without JSON Schema has an enum', () => {
+    const grade = z3.enum(['clerk', TOP[0]!]).optional();
+    const schema = z3.object({ id: z3.number(), parking: z3.boolean().optional(), grade });
+    const migration: Migration = (row) => ({ ...row, parking: row.grade === TOP[0] });
+    const { text } = start(hideGrade, schema as never, migration);
+    expect(text('{"id":1,"parking":true,"grade":"clerk"}', 2)).toBeUndefined();
   });
 
   it('is hidden if the function has given a name in `only` to a field that is not listed', () => {
