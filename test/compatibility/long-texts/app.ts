@@ -5,7 +5,7 @@ export const KEYS = [...'abcdefg'];
 export const urlOf = (end: string): string => `https://example.com/${'x/'.repeat(1200)}${end}`;
 
 export function appOf({ defineApp, topic }: typeof Product) {
-  const links = topic<{ url: string; name: string }>('links', {
+  const links = topic('links', {
     keep: 'latest',
     partitions: 1,
     indexes: { byUrl: ['url'], byName: ['name'] },

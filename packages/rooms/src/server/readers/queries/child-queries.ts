@@ -171,6 +171,7 @@ function selectsBelow(
   return ({ fields, indexing, ranges }) =>
     level > 1 ||
     fields[0] !== field ||
+    indexing === 'cut' ||
     // A page without the schema selects by the stored value, which need not be the parent's key.
     (isConverted && indexing !== 'output') ||
     ranges.some(([from, to]) => own.some(([first, end]) => from < end && first < to));
