@@ -3,6 +3,7 @@ import type { Logger } from '@odradek/ports';
 import { DamagedStore } from '../../store/engine/port.ts';
 import type { Stores } from '../../store/open-stores.ts';
 import type { Remains } from '../../store/partition-store.ts';
+import { UnsortedRun } from '../../store/state/long-entries.ts';
 import { NOTHING_READ, type Checkpoint } from './checkpoint.ts';
 import type { FollowParts } from './log-follower.ts';
 import type { RouterOptions } from './record-router.ts';
@@ -138,7 +139,8 @@ export class StoreKeeper {
 
   #onFailure(error: unknown): void {
     const { logger, store, client } = this.#options;
-    logger.error('a store of rooms has failed', { store: store.name, error });
+    if (error instanceof UnsortedRun) logger.info(error.message, { store: store.name });
+    else logger.error('a store of rooms has failed', { store: store.name, error });
     if (error instanceof DamagedStore) return this.reject('it is damaged');
     this.#parts.life.send({ type: 'store.failed' });
     client.interruptFollow();
