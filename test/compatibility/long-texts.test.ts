@@ -11,7 +11,8 @@ import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 const { app, links } = appOf(product);
 const index = 'byUrl';
 
-const keysOf = (rows: readonly { key: string | null }[]): string => rows.map(({ key }) => key).join('');
+const keysOf = (rows: readonly { key: string | null }[]): string =>
+  rows.map(({ key }) => key).join('');
 
 it.each([
   ['2050c415', 'a list', { index }, 'abcdefgh', true],

@@ -15,7 +15,8 @@ const after = mutation('after', {
   },
 });
 
-const keysOf = (rows: readonly { key: string | null }[]): string => rows.map(({ key }) => key).join();
+const keysOf = (rows: readonly { key: string | null }[]): string =>
+  rows.map(({ key }) => key).join();
 
 async function start(keys: string, length: number, limits: object = {}) {
   const app = defineApp({

@@ -144,21 +144,33 @@ describe('an answer that lacks the rows of a newer version', () => {
     expect(await isComplete()).toBe(true);
   });
 
-  it.each(ASKED)('is not complete if the whole table stands in: %s', async (_, hasView, ask) => {
-    const { world, old, newer, put, load, page } = await start(hasView, ask, 1);
-    await put(newer.tasks, 'b', { n: 2 });
-    const room = page.front().room(ROOM);
-    for (const it of [old.tasks, old.notes]) watched(room.rows(it));
-    await page.lead();
-    await world.wait(30_000);
-    page.setOffline(true);
-    await world.wait(1000);
-    const inMemory = watched(ask(room, old));
-    await world.wait(30_000);
-    expect(inMemory().isComplete).toBe(false);
-    room.leave();
-    expect(await (await load())()).toBe(false);
-  });
+  const withTask = (tasks: Release['tasks']) => ({ with: { task: parent(tasks, 'of') } });
+  const RELATED: typeof ASKED = [
+    [
+      'a parent',
+      false,
+      (room, { tasks, notes }) => query(room, notes, { limit: 9, ...withTask(tasks) }),
+    ],
+  ];
+
+  it.each([...ASKED, ...RELATED])(
+    'is not complete if the whole table stands in: %s',
+    async (_, hasView, ask) => {
+      const { world, old, newer, put, load, page } = await start(hasView, ask, 1);
+      await put(newer.tasks, 'b', { n: 2 });
+      const room = page.front().room(ROOM);
+      for (const it of [old.tasks, old.notes]) watched(room.rows(it));
+      await page.lead();
+      await world.wait(30_000);
+      page.setOffline(true);
+      await world.wait(1000);
+      const inMemory = watched(ask(room, old));
+      await world.wait(30_000);
+      expect(inMemory().isComplete).toBe(false);
+      room.leave();
+      expect(await (await load())()).toBe(false);
+    },
+  );
 
   it.each([true, false])('is refused to server code, with a view: %s', async (hasView) => {
     const { run, server, old, newer, put } = await start(hasView, ASKED[0]![2], 1);
@@ -169,12 +181,11 @@ describe('an answer that lacks the rows of a newer version', () => {
     const user = hasView ? { user: { id: 'bob' } } : {};
     const filter = { n: { gt: 0 } };
     const ask = (options: object, of = tasks) => room.query(of, { ...user, ...options } as never);
-    const withTask = { limit: 9, with: { task: parent(tasks, 'of') } };
     for (const call of [
       () => ask({}),
       () => ask({ index: 'byN', where: { n: 1 } }),
       () => ask({ filter, limit: 2 }),
-      () => ask(withTask, notes),
+      () => ask({ limit: 9, ...withTask(tasks) }, notes),
       () => room.count(tasks, { ...user, index: 'byN' }),
       () => room.count(tasks, { ...user, filter }),
       () => room.totals(tasks, { ...user, sum: ['n'] }),

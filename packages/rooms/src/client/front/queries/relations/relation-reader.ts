@@ -148,6 +148,9 @@ export class RelationReader {
     const doubted = [...this.#covering].every(holds) ? [] : this.#answered;
     const needed = [...this.#unanswered, ...doubted].flatMap((it) => it.needed);
     const all = { ...this.#branch.step, ranges: ALL_KEYS };
+    const { newer } = this.#index!;
+    const hasNewer = ({ rows }: Group): boolean => rows.some(({ key }) => newer.has(key!));
+    if (newer.size > 0 && (needed.length > 0 || this.#answered.some(hasNewer))) return false;
     return (
       (needed.length === 0 || areCovered(coveredPartOf(usable, all), needed)) &&
       [...this.#counted].every(isRight) &&

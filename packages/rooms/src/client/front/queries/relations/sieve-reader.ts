@@ -36,6 +36,7 @@ export function judgeBy(
       const [first] = index.scan(ranges, false, 1);
       if (evidence === FACE_VALUE) return first !== undefined;
       if (first === undefined) {
+        if (index.newer.size > 0) return undefined;
         // There is only one row that could be the witness of a parent.
         const parent = step.field && held.store.confirmed(storedKeyOf(step.table, link));
         if (parent && evidence.trusts(parent)) return false;

@@ -118,6 +118,7 @@ export class SievedStore<V> extends RelatedStore<V> {
       this.#judged.every((it) => it.isAsServed || isProven(it))
     )
       return true;
+    if (held.indexOf(this.table, window).newer.size > 0) return false;
     return (
       covers(usable, window, reached) && this.#judged.every((it) => trusts(it.row) && isProven(it))
     );
