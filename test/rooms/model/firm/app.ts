@@ -17,6 +17,7 @@ import {
   HIDDEN,
   INDEXES,
   VISIT_INDEXES,
+  withoutLongFronts,
   type Person,
   type Visit,
 } from './model.ts';
@@ -104,7 +105,9 @@ export const ask = mutation('ask', {
     const options = optionsOf(question, TABLES);
     const rows = [...(await tx.query(options.query))];
     return {
-      rows: rows.map(([key, it]) => plainTreeOf(question.with ? it : { key, value: it })),
+      rows: withoutLongFronts(
+        rows.map(([key, it]) => plainTreeOf(question.with ? it : { key, value: it })),
+      ),
       count: await tx.count(options.count),
     };
   },

@@ -1,14 +1,14 @@
 /** Generates the rows of a firm, and their changes. */
 import type { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { someOf } from '../refinements.ts';
-import { keyOf, memoOf, noteOf, priceOf, visitKeyOf, weightOf } from './model.ts';
+import { LONG_FRONT, keyOf, memoOf, noteOf, priceOf, visitKeyOf, weightOf } from './model.ts';
 import type { Change, Customer, Firm, Order, Visit } from './model.ts';
 import { NAMES } from './site.ts';
 
 export const KEYS = 24;
 const VISITS = 60;
 /** An index needs more than the beginnings of the last two to sort them. */
-export const ITEMS = ['a', ...['b', 'c'].map((end) => 'b'.padEnd(256, '-') + end)];
+export const ITEMS = ['a', ...['b', 'c'].map((end) => LONG_FRONT + end)];
 export const RANKS = [1, 2, 3];
 /** Some are the same word, some begin alike, and the last is longer than a term of the index. */
 export const WORDS = [

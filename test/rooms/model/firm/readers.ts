@@ -18,6 +18,7 @@ import {
   sievedOrders,
   tablesOf,
   windowOf,
+  withoutLongFronts,
 } from './model.ts';
 import type { Firm, Person, Question } from './model.ts';
 import { featuresOfSieve } from './sieves.ts';
@@ -177,7 +178,7 @@ export async function expectServer(
     `for ${subject}`,
   ).toEqual({
     code: all,
-    mutation: { rows: all.rows, count: all.count },
+    mutation: { rows: withoutLongFronts(all.rows), count: all.count },
     forUser: seen,
     preload: { rows: seen.rows, hasMore },
   });
