@@ -159,7 +159,9 @@ export const READERS: Readonly<Record<string, Reader>> = {
   },
   async *read({ model, site, room }) {
     for (const topic of TOPICS) {
-      const records = await site.server.room(room).read<Value>(topic, { last: 1000 });
+      // Without `onUnfit`, a record of a newer version fails the call.
+      const options = { last: 1000, onUnfit() {} };
+      const records = await site.server.room(room).read<Value>(topic, options);
       const seen = records.map((record) => ({ ...record, value: asWritten(record.value) }));
       yield compare(topic, seen, ITEMS[topic](model.room(room)), model.version);
     }

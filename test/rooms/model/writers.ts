@@ -140,7 +140,7 @@ export const WRITERS = {
       const room = site.server.room(write.room);
       if (change.type === 'update') return room.update(topic, change.key, value!, { author });
       if (!('event' in change)) return room.publish(topic, { ...key, value, author });
-      const event = find(await room.read<Value>(topic, { last: 1000 }), change.event);
+      const event = find(await room.read<Value>(topic, { last: 1000, onUnfit() {} }), change.event);
       // A backup would have to be given up.
       if (!value && model.backup === undefined && write.id % 2 === 0) {
         model.erasedTexts.push(`(${change.event}:`);
