@@ -183,6 +183,53 @@ describe('an answer that lacks the rows of a newer version', () => {
   });
 });
 
+describe('a child of a newer version', () => {
+  function notesOf(version: number) {
+    const field = version > 1 ? 'task' : 'of';
+    const versions = version > 1 && { version, migrate: { 2: { rename: { of: 'task' } } } };
+    const tasks = topic<object>('tasks', { keep: 'latest', partitions: 1 });
+    const options = { indexes: { byTask: [field] }, ...versions };
+    const notes = table<Record<string, string>>(tasks, 'notes', options);
+    const add = mutation('add', { topic: tasks, run: (tx) => tx.set('new', {}) });
+    const view = { notes: childOf(tasks, field) } as never;
+    const app = defineApp({
+      topics: { tasks, notes },
+      authenticate: (_, { token }) => ({ id: token! }),
+      rooms: {
+        'team/:id': { read: () => true, view, write: { tasks: () => true }, mutations: [add] },
+      },
+    });
+    return { tasks, notes, add, app };
+  }
+
+  it.each([
+    ['names another parent', { of: 'deleted' }, 'sent'],
+    ['names another parent in a renamed field', { task: 'a' }, 'sent'],
+    ['names that key', { of: 'new' }, 'pending'],
+    ['names that key in a renamed field', { of: 'a', task: 'new' }, 'pending'],
+    ['names no known parent', { task: 'NEW' }, 'pending'],
+  ])('holds up a new parent only if it may belong to it: it %s', async (_, value, expected) => {
+    const [old, newer] = [notesOf(1), notesOf(2)];
+    const { world, run, server, restart, open } = await startAttachments(newer.app);
+    const onServer = server().room(ROOM);
+    await run(onServer.publish(newer.tasks, { key: 'a', value: {} }));
+    const note = (key: string, of: Record<string, string>) =>
+      onServer.publish(newer.notes, { key, value: of });
+    await run(Promise.all(Array.from({ length: 200 }, (_, n) => note(`${n}`, { task: 'a' }))));
+    await run(note('last', value));
+    await restart(old.app);
+    const states = ['pending', 'pending'];
+    const writes = [
+      await run((await open('ann')).publish(old.tasks, { key: 'new', value: {} })),
+      await run((await open('bob')).mutate(old.add, undefined)),
+    ];
+    for (const [at, write] of writes.entries())
+      void write.settled().then(({ state }) => (states[at] = state));
+    await world.wait(5000);
+    expect(states).toEqual([expected, expected]);
+  });
+});
+
 it('serves the files of visible newer records, and keeps and awaits those of hidden ones', async () => {
   const { world, run, server, restart, newFile, upload, statuses, hasBytes } =
     await startAttachments(app);

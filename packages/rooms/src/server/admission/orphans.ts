@@ -10,6 +10,7 @@ import { whenIndexed } from '../log/select-rows.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { ReadRows } from './mutations/read-rows.ts';
+import { mayHaveNewerChild } from './newer-children.ts';
 import { selectionOfChildren } from './parent-rows.ts';
 import { refused } from './validate-form.ts';
 
@@ -64,16 +65,30 @@ export async function wouldAdoptAny(
   return false;
 }
 
+/** Fails with `ServerOutdated` if only a later version can tell. */
+export async function hasChildIn(
+  { services, room, topic }: Place,
+  read: ReadRows,
+  child: ChildTable,
+  key: string,
+  skipped: ReadonlySet<string>,
+): Promise<boolean> {
+  const found = await read.select({ ...selectionOfChildren(child, key), limit: 1 }, skipped, () =>
+    mayHaveNewerChild(services.logs.of(topic, room).partition, room, child, key, skipped),
+  );
+  return found.size > 0;
+}
+
 async function hasOrphans(
-  { services, room }: Place,
+  place: Place,
   read: ReadRows,
   children: readonly ChildTable[],
   key: string,
   written: ReadonlySet<string>,
 ): Promise<boolean> {
+  const { services, room } = place;
   for (const child of children) {
-    const found = await read.select({ ...selectionOfChildren(child, key), limit: 1 }, written);
-    if (found.size === 0) continue;
+    if (!(await hasChildIn(place, read, child, key, written))) continue;
     const message = 'a user may not create a row whose key still has children: delete those first';
     services.warnings.warn(message, { topic: child.described.name, room, key: keyInTable(key) });
     return true;

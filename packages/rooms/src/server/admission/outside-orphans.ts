@@ -15,7 +15,7 @@ import { whenIndexed } from '../log/select-rows.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { ReadRows } from './mutations/read-rows.ts';
-import { HAS_ORPHANS, tablesBelow } from './orphans.ts';
+import { HAS_ORPHANS, hasChildIn, tablesBelow } from './orphans.ts';
 import { selectionOfChildren } from './parent-rows.ts';
 import { MAY_NOT_WRITE, refused } from './validate-form.ts';
 
@@ -65,7 +65,7 @@ async function findsOrphans(services: Services, created: CreatedRows): Promise<b
     try {
       await whenIndexed(partition, room, selection);
       const read = new ReadRows(services.app, partition, room);
-      return (await read.select({ ...selection, limit: 1 }, skipped)).size > 0;
+      return await hasChildIn({ services, room, topic }, read, child, key, skipped);
     } catch (error) {
       // The children are too many to look through, or their index cannot work. To wait would not help.
       if (error instanceof RoomError) return true;

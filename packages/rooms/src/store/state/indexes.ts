@@ -5,9 +5,11 @@ import { soughtTermsOf } from '../../queries/search/terms.ts';
 import { wordsTestIn } from '../../queries/search/words.ts';
 import { wholeTable, type IndexRange, type Selection } from '../../queries/selection.ts';
 import { keyInTable, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import type { RoomRecord } from '../../records/room-record.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { retired } from '../table/buffered-table.ts';
-import { EVERYTHING, textIn, textKey, type KeyRange } from '../table/keys.ts';
+import { BYTES } from '../table/codecs.ts';
+import { EVERYTHING, keysBetween, numberIn, textIn, textKey, type KeyRange } from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';
@@ -145,6 +147,21 @@ export class Indexes {
       selection.fields.length > 0 &&
       this.#shared.table.hasKeysUnder(this.#prefixOf(room, selection) + OF_INDEX.newer)
     );
+  }
+
+  /** Those rows, in the order of the log behind the offset `after`. There are at most `count`, and none only at the end. */
+  newerRows(room: string, selection: Scanned, after: number, count: number): RoomRecord[] {
+    const prefix = this.#prefixOf(room, selection) + OF_INDEX.newer;
+    const range = keysBetween(prefix, { after, before: Infinity });
+    const rows: RoomRecord[] = [];
+    let bytes = 0;
+    for (const [key] of this.#shared.table.entries(range, BYTES, count)) {
+      const row = this.#rows.at(room, numberIn(key.slice(prefix.length)))?.record;
+      if (row === undefined) continue;
+      bytes += row.value!.length;
+      if (rows.push(row) >= count || bytes >= SCAN_BYTES) break;
+    }
+    return rows;
   }
 
   /** False without a look at the entries, if no room has had such a row. */

@@ -21,6 +21,13 @@ export function numberKey(value: number): string {
   return String.fromCharCode.apply(null, units);
 }
 
+/** Takes a result of `numberKey`. */
+export function numberIn(key: string): number {
+  let value = 0;
+  for (let at = 1; at < key.length; at++) value = value * BASE + key.charCodeAt(at) - DIGIT_ZERO;
+  return value;
+}
+
 /** The index behind the `numberKey` that begins at `at`. */
 export const endOfNumber = (key: string, at: number): number =>
   at + 1 + key.charCodeAt(at) - DIGIT_ZERO;

@@ -83,12 +83,14 @@ export class ReadRows implements StoredRows {
     return row;
   }
 
+  /** If the index lacks rows of a later version, it fails unless `mayBeAmongNewer` rules out that any of them is selected. */
   async select(
     selection: Selection,
     skipped: { has(key: string): boolean },
+    mayBeAmongNewer?: () => Promise<boolean>,
   ): Promise<Map<string, LogRecord>> {
     const [room, table] = [this.#room, this.#tableOf(selection.table)];
-    const range = await this.#open(selection);
+    const range = await this.#open(selection, mayBeAmongNewer);
     const found = new Map<string, LogRecord>();
     const add = (row: LogRecord): void => {
       this.#take(table, row.key!, row);
@@ -141,7 +143,7 @@ export class ReadRows implements StoredRows {
     return cursor;
   }
 
-  async #open(selection: Selection): Promise<ReadRange> {
+  async #open(selection: Selection, mayBeAmongNewer?: () => Promise<boolean>): Promise<ReadRange> {
     const [room, table] = [this.#room, this.#tableOf(selection.table)];
     const range = { selection };
     this.#ranges.push(range);
@@ -154,7 +156,8 @@ export class ReadRows implements StoredRows {
     // The call is tried again. If it waited here, it would hold up all writes of the room.
     if (!(await isIndexed(this.#partition, room, selection)))
       throw new Error(`an index of ${table.name} is being built`);
-    if (await this.#partition.ask(({ indexes }) => indexes.lacksNewerRows(room, selection)))
+    const hasGaps = await this.#partition.ask(({ indexes }) => indexes.lacksNewerRows(room, selection));
+    if (hasGaps && (await mayBeAmongNewer?.()) !== false)
       throw new ServerOutdated(`${table.name} has version ${table.version ?? 1} on this server`);
     return range;
   }
