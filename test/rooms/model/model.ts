@@ -179,7 +179,11 @@ export class Model {
     seat.kept = seat.kept.filter((write) => !lost.includes(write));
     seat.outbox.unshift(...lost);
     for (let write; (write = seat.outbox[0]); seat.outbox.shift()) {
-      if (seat.hasRight && this.mustWait(write)) break;
+      if (seat.hasRight && this.mustWait(write)) {
+        // A lost write is refused instead, because its version may never return.
+        if (this.#acceptedAt.has(write.id)) continue;
+        break;
+      }
       if (this.admit(write, seat.hasRight)) seat.kept.push(write);
     }
     if (seat.outbox.length === 0) seat.doomed = [];

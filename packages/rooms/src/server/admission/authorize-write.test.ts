@@ -283,7 +283,11 @@ describe('orphans', () => {
       isRefused ? [{ topic: 'issues/comments', room, key }] : [],
     );
     for (const call of select.mock.calls)
-      expect(call).toMatchObject([{ table: 'comments', limit: 1 }, new Set([COMMENT, key]), expect.any(Function)]);
+      expect(call).toMatchObject([
+        { table: 'comments', limit: 1 },
+        new Set([COMMENT, key]),
+        expect.any(Function),
+      ]);
   });
 });
 

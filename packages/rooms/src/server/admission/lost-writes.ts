@@ -12,7 +12,13 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
-import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
+import {
+  ServerOutdated,
+  type Accepted,
+  type Outcome,
+  type Prepared,
+  type Refused,
+} from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
@@ -39,6 +45,12 @@ const superseded = (since: string): Refused => ({
   reason: `the server has lost this write, and ${since} since`,
 });
 
+/** The restore may have undone a deploy for good, so a lost write does not wait for its version. */
+export const OF_LATER_VERSION: Refused = {
+  errorName: 'SchemaMismatch',
+  reason: 'the server has lost this write, and now has an earlier version of the app',
+};
+
 /** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
 export function claimOfResent(sender: Changer & Prover, write: SentWrite): string | undefined {
   const { target, sequence, isRepeated, acceptedMs } = write;
@@ -49,10 +61,20 @@ export function claimOfResent(sender: Changer & Prover, write: SentWrite): strin
 }
 
 export async function decideResent(it: Resent): Promise<Verdict> {
-  const { sender, partition, write } = it;
-  const { acceptedMs, origin } = write;
+  const { acceptedMs } = it.write;
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
+  try {
+    return await decideLost(it, acceptedMs);
+  } catch (error) {
+    if (error instanceof ServerOutdated) return OF_LATER_VERSION;
+    throw error;
+  }
+}
+
+async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
+  const { sender, partition, write } = it;
+  const { origin } = write;
   if (acceptedMs <= ((await deletedMs(sender.services.logs, write, sender.author)) ?? -1))
     return superseded('the room or your records were deleted');
   // It runs again, on the rows as they are now. See `rowsOfLostCall`.

@@ -5,6 +5,7 @@ import { problemOfRoom } from '../../records/keys.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import { decodeContent } from '../../wire/records.ts';
+import { OF_LATER_VERSION } from '../admission/lost-writes.ts';
 import { HEADERS_MAX, noSuchTopic, problemOfWrite, refused } from '../admission/validate-form.ts';
 import { isPlanFor, planOf, type WritePlan } from '../admission/write-plan.ts';
 import { assert } from '../invariants.ts';
@@ -210,8 +211,23 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
 
   /** For a topic that the app lacks. Never rejects. */
   async #holdOrRefuse(write: PageWrite): Promise<void> {
-    if (await this.page.services.otherTopics.mayHave(write.topic))
-      this.delayed(write, 'ServerOutdated');
-    else if (this.has(write)) this.answer(write, refused('NotAllowed', noSuchTopic(write.topic)));
+    const outcome = await this.#outcomeWithoutTopic(write).catch(() => undefined);
+    if (outcome === undefined) this.delayed(write, 'ServerOutdated');
+    else if (this.has(write)) this.answer(write, outcome);
+  }
+
+  /** Undefined if the write has to wait. */
+  async #outcomeWithoutTopic(write: PageWrite): Promise<Outcome | undefined> {
+    const { otherTopics, logs } = this.page.services;
+    const { topic, room, sequence, acceptedMs } = write;
+    if (!(await otherTopics.mayHave(topic))) return refused('NotAllowed', noSuchTopic(topic));
+    if (acceptedMs === undefined) return undefined;
+    if (!(await otherTopics.read(topic))) return OF_LATER_VERSION;
+    // A server of the later version may have stored it again.
+    const { partition } = logs.of(topic, room);
+    const found = await partition.ask(({ writes }) => writes.find(room, this.writer.key, sequence));
+    if (typeof found !== 'object') return OF_LATER_VERSION;
+    const [record] = (await partition.read(room, [found.offset])).records;
+    return { offset: found.offset, acceptedMs, value: record?.result, proof: record?.proof };
   }
 }

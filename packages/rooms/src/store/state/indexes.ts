@@ -9,7 +9,14 @@ import type { RoomRecord } from '../../records/room-record.ts';
 import { DamagedStore, SCAN_BYTES } from '../engine/port.ts';
 import { retired } from '../table/buffered-table.ts';
 import { BYTES } from '../table/codecs.ts';
-import { EVERYTHING, keysBetween, numberIn, textIn, textKey, type KeyRange } from '../table/keys.ts';
+import {
+  EVERYTHING,
+  keysBetween,
+  numberIn,
+  textIn,
+  textKey,
+  type KeyRange,
+} from '../table/keys.ts';
 import type { Steps } from '../table/lists.ts';
 import { TermSearch } from '../terms/term-search.ts';
 import { IndexChecks } from './index-checks.ts';

@@ -156,7 +156,9 @@ export class ReadRows implements StoredRows {
     // The call is tried again. If it waited here, it would hold up all writes of the room.
     if (!(await isIndexed(this.#partition, room, selection)))
       throw new Error(`an index of ${table.name} is being built`);
-    const hasGaps = await this.#partition.ask(({ indexes }) => indexes.lacksNewerRows(room, selection));
+    const hasGaps = await this.#partition.ask(({ indexes }) =>
+      indexes.lacksNewerRows(room, selection),
+    );
     if (hasGaps && (await mayBeAmongNewer?.()) !== false)
       throw new ServerOutdated(`${table.name} has version ${table.version ?? 1} on this server`);
     return range;

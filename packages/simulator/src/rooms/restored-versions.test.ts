@@ -1,0 +1,62 @@
+/** Tests lost writes after a restore that has also brought back the earlier code. */
+import { defineApp } from '@odradek/rooms/app';
+import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
+import { mutation, pendingWrites, table, topic } from '@odradek/rooms/strict';
+import { expect, it } from 'vitest';
+import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { backUp } from '../testing/backups.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+
+function releaseOf(version: number) {
+  const versions = version > 1 && { version, migrate: { 2: {} } };
+  const tasks = topic<object>('tasks', { keep: 'latest', partitions: 1, ...versions });
+  const chat = topic<object>('chat', { keep: 'forever', partitions: 1, ...versions });
+  const polls = topic<object>('polls', { keep: 'forever', partitions: 1 });
+  const notes = table<object>(tasks, 'notes');
+  const add = mutation('add', { topic: tasks, run: (tx) => tx.set('added', {}) });
+  const topics = { tasks, chat, ...(version > 1 && { polls, notes }) };
+  const write = Object.fromEntries(Object.keys(topics).map((name) => [name, () => true]));
+  const app = defineApp({
+    topics,
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { 'team/:id': { read: () => true, write, mutations: version > 1 ? [add] : [] } },
+  });
+  return { tasks, chat, polls, notes, add, app };
+}
+
+const [old, newer] = [releaseOf(1), releaseOf(2)];
+
+it('a lost write of a later version is refused, and holds up no other', async () => {
+  const { world, run, restart } = await startAttachments(newer.app);
+  const restore = await backUp(world);
+  const page = new ClientPage(world, 'bob');
+  const room = page.front().room(ROOM);
+  await page.lead();
+  const outcome = async (write: Promise<RoomWrite>) => run((await run(write)).settled());
+  for (const write of [
+    room.publish(newer.tasks, { key: 'a', value: {} }),
+    room.publish(newer.chat, { value: {} }),
+    room.publish(newer.notes, { key: 'a', value: {} }),
+    room.publish(newer.polls, { value: {} }),
+    room.mutate(newer.add, undefined),
+  ])
+    expect(await outcome(write)).toMatchObject({ state: 'sent' });
+  await world.wait(100);
+  page.crash();
+  await restore();
+  await restart(old.app);
+
+  const reloaded = page.front();
+  const refused: RefusedWrite[] = [];
+  reloaded.onRefused((write) => refused.push(write));
+  const pending = watched(pendingWrites(reloaded.room(ROOM)));
+  await page.lead();
+  const later = reloaded.room(ROOM).publish(old.chat, { value: {} });
+  expect(await outcome(later)).toMatchObject({ state: 'sent' });
+  expect(refused.map((it) => it.errorName)).toEqual(Array(5).fill('SchemaMismatch'));
+  expect(pending()).toEqual([]);
+
+  await restart(newer.app);
+  for (const write of refused)
+    expect(await outcome(write.resend())).toMatchObject({ state: 'sent' });
+});
