@@ -16,7 +16,10 @@ export const WRITE_HEADER = 'odradek.write';
 export const RESTORED_HEADER = 'odradek.restored';
 /** In an event that a page has sent again: the offset that it had at first. */
 export const FIRST_OFFSET_HEADER = 'odradek.first';
-/** `SIGNATURE:SEQUENCE:AUTHOR|WRITER` in a page's edit or removal. It names the write that has made the event. */
+/**
+ * `SIGNATURE:SEQUENCE:AUTHOR|WRITER` in a page's edit or removal. It names the write that has made the event. In a page's
+ * write of rows under a view it is opaque and has no colon (server/admission/sealed-basis.ts).
+ */
 export const PROOF_HEADER = 'odradek.proof';
 /** Makes the record a note of the servers. In a room its key is `ROOM|`, and only an edit has a value. */
 export const MARK_HEADER = 'odradek.mark';

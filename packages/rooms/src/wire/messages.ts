@@ -452,7 +452,7 @@ export type FromServer =
       offset: number;
       acceptedMs?: number;
       value?: unknown;
-      /** Of an edit or a removal. The page keeps it with the write. */
+      /** Of an edit or a removal, or without a colon of rows under a view. The page keeps it with the write. */
       proof?: string;
       /** It is a call that has run in a database. */
       isOutside?: true | undefined;

@@ -260,7 +260,7 @@ export class Outbox {
     if (write === undefined) return;
     this.pending.delete(sequence);
     // A write that was sent again may have met a removal that has returned before it.
-    if (proof || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
+    if (proof?.includes(':') || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
       this.onTakenBack(write);
     const decided = Object.assign(
       {},

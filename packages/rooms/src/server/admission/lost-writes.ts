@@ -1,6 +1,7 @@
 /**
  * Decides about the writes that pages send again because a restored cluster has lost them. Pages return in any order, so
- * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it.
+ * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it. An update
+ * waits for its lost row. See lost-basis.ts for rows with a view.
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { tableOfRecord } from '../../app/tables.ts';
@@ -22,6 +23,7 @@ import {
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
+import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
 import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
@@ -65,7 +67,9 @@ export async function decideResent(it: Resent): Promise<Verdict> {
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
   try {
-    return await decideLost(it, acceptedMs);
+    const verdict = await decideLost(it, acceptedMs);
+    if (!('reason' in verdict)) endWait(it.sender, it.partition, it.write);
+    return verdict;
   } catch (error) {
     if (error instanceof ServerOutdated) return OF_LATER_VERSION;
     throw error;
@@ -125,6 +129,10 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   const verdict = await it.authorize();
+  const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
+  // With a proof the write has waited already, if a page can bring the row.
+  if (isRowAwaited && typeof it.write.origin !== 'string')
+    waitForLostWrite(it.sender, it.partition, it.write);
   // Pages forget the writes of a deleted row, so a rule may miss the row that it would let this user delete.
   return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
 }

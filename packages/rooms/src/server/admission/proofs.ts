@@ -44,9 +44,13 @@ export function provenTarget(prover: Prover, change: SentWrite): WriteName | und
   const given = String(change.origin);
   const event = parseProof(given);
   if (event === undefined) return undefined;
-  const expected = proofOf(prover, change, event);
+  return isSameSignature(proofOf(prover, change, event), given) ? event : undefined;
+}
+
+/** Its duration does not tell where they differ. */
+export function isSameSignature(expected: string, given: string): boolean {
   let difference = expected.length ^ given.length;
   for (let at = 0; at < expected.length; at++)
     difference |= expected.charCodeAt(at) ^ given.charCodeAt(at);
-  return difference === 0 ? event : undefined;
+  return difference === 0;
 }

@@ -10,6 +10,7 @@ import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/r
 import { tableOf } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
+import { hasViews } from '../readers/queries/query-names.ts';
 import type { Services } from '../services.ts';
 import { kindOfTopic } from './actor-version.ts';
 
@@ -27,6 +28,7 @@ export interface WritePlan {
   readonly params: Params<string> | undefined;
   /** Each of the following switches on a stage that other writes do not pass. */
   readonly hasView: boolean;
+  readonly topicHasViews: boolean;
   readonly ancestry: Ancestry | undefined;
   readonly children: readonly ChildTable[];
   readonly relatives: readonly string[];
@@ -54,6 +56,7 @@ export function planOf(
     rule: table && rules?.write.get(table.name),
     params: rules?.params,
     hasView: table !== undefined && rules?.view?.has(table.name) === true,
+    topicHasViews: hasViews(app, room, topic.name),
     ancestry: table && ancestryOf(app, rules?.view, table.name),
     children: table ? childTablesOf(app, rules?.view, table.name) : [],
     relatives: table ? relativesOf(app, rules?.view, table.name) : [],

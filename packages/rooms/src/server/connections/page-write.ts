@@ -8,6 +8,7 @@ import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
 import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
+import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
@@ -207,7 +208,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     return turns.run(page, () => (this.#checkRate(), work()));
   }
 
-  /** Fails with `OverRate`, `RuleFailed` or `ServerOutdated`. */
+  /** Fails with `OverRate`, `RuleFailed`, `ServerOutdated` or `AwaitsLostWrite`. */
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     this.#checkRate();
     this.#wasAsked = true;
@@ -269,6 +270,19 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
+    return hasBasis(this.#plan, this, this.scope === 'outside')
+      ? this.#authorizeOnBasis(row)
+      : this.#authorizeAlone(row);
+  }
+
+  async #authorizeOnBasis(row: LogRecord | undefined): Promise<Accepted | CallVerdict> {
+    const verdict = await this.#authorizeAlone(row);
+    const read = this.#runner?.read?.rows() ?? (row ? [row] : []);
+    const [partition, plan] = [this.#partition, this.#plan];
+    return onItsBasis({ sender: this, partition, plan, write: this, read }, verdict);
+  }
+
+  #authorizeAlone(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     if (this.call !== undefined) return this.#authorizeCall();
     if (this.target !== undefined) return authorizeChange(this, this.#plan, this);
     if (this.leftOut === undefined) return authorizeWrite(this, this.#plan, this, row);

@@ -13,6 +13,7 @@ import {
   producerKeyOf,
   type LogRecord,
 } from './log-record.ts';
+import { resentVersionKeyOf, tagOf } from './row-versions.ts';
 import { resultBytesOf, storedBytesOf } from './sizes.ts';
 
 /** Takes the records of rooms in the order of the log. */
@@ -29,6 +30,8 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
     if (mark === 'deleted') state.rooms.delete(room, offset);
     else if (mark !== undefined) applyMark(state, record, hasRows);
     else {
+      if (isRemembered && record.acceptedMs < record.timestampMs)
+        state.writes.add(room, resentVersionKeyOf(tagOf(record)), 0, offset);
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
       if (state.files) applyFiles(state, record, replaced);
       addContent(state, record);

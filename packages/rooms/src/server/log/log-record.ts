@@ -135,9 +135,7 @@ export const NO_HEADERS: readonly HeaderInput[] = [];
 
 const NO_TOPIC: TopicFormat = { hasRows: false, seals: new TopicSeals('') };
 
-type RareNotes = Partial<
-  Pick<LogRecord, 'acceptedMs' | 'isSealed' | 'group' | 'firstOffset' | 'proof'>
->;
+type RareNotes = Partial<Pick<LogRecord, 'acceptedMs' | 'isSealed' | 'group' | 'firstOffset'>>;
 
 /** What servers know of a row beyond what pages get. Most rows end after the sequence. */
 type RowNotes = readonly [writer: string | null, sequence: number, rare?: RareNotes];
@@ -170,7 +168,7 @@ export class LogRecord implements RoomRecord {
   readonly group: GroupNotes | undefined;
   /** Whether it has a seal that fits. */
   readonly isSealed: boolean = true;
-  /** The values of `FIRST_OFFSET_HEADER` and `PROOF_HEADER`. Few records have them. */
+  /** The values of `FIRST_OFFSET_HEADER` and `PROOF_HEADER`. Few records have them, and the store's rows lack the proof. */
   declare readonly firstOffset?: number;
   declare readonly proof?: string;
   #encoded: Uint8Array | undefined;
@@ -274,13 +272,12 @@ export class LogRecord implements RoomRecord {
 
   /** A tombstone outlives an erasure, so it is stored without its result. */
   toRow(): StoredRow {
-    const { writer = null, sequence, acceptedMs, isSealed, group, firstOffset, proof } = this;
+    const { writer = null, sequence, acceptedMs, isSealed, group, firstOffset } = this;
     let rare: { -readonly [Name in keyof RareNotes]: RareNotes[Name] } | undefined;
     if (acceptedMs !== this.timestampMs) rare = { acceptedMs };
     if (!isSealed) (rare ??= {}).isSealed = false;
     if (group) (rare ??= {}).group = this.value === null ? { ...group, result: undefined } : group;
     if (Number.isFinite(firstOffset)) (rare ??= {}).firstOffset = firstOffset;
-    if (proof !== undefined) (rare ??= {}).proof = proof;
     const notes: RowNotes = rare ? [writer, sequence, rare] : [writer, sequence];
     return { record: this, encoded: this.encoded, notes };
   }

@@ -11,6 +11,7 @@ import type { WorkBudget } from '../../work-budget.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
 import { noteAnswer, noteFailure, watchTurns } from './turn-limit.ts';
 import {
+  AwaitsLostWrite,
   OverRate,
   RuleFailed,
   ServerOutdated,
@@ -22,6 +23,7 @@ import {
 } from './write.ts';
 
 const RETRY_MS_MAX = 10_000;
+const AWAITING_MS_MAX = 1000;
 const NOTICE_AFTER_MS = 3000;
 const REFUSED_EARLIER: Refused = {
   errorName: 'NotAllowed',
@@ -239,8 +241,10 @@ export class Lane {
     if (isVoid()) return this.#goOnAfter(SETTLED);
     if (write.takesTurn) this.#leaveRow(write);
     noteFailure(write);
-    write.onDelay?.(delayOf(error), error);
-    const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, RETRY_MS_MAX);
+    const isAwaiting = error instanceof AwaitsLostWrite;
+    if (!isAwaiting) write.onDelay?.(delayOf(error), error);
+    const maxMs = isAwaiting ? AWAITING_MS_MAX : RETRY_MS_MAX;
+    const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, maxMs);
     this.#goOnAfter(
       changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),
     );

@@ -180,6 +180,11 @@ export class OverRate extends Error {
   }
 }
 
+/** A lost write depends on an earlier one, which another page may still send again. */
+export class AwaitsLostWrite extends Error {
+  override readonly name = 'AwaitsLostWrite';
+}
+
 /** The write, or its row, has a newer version than this server. It waits until the page reaches a newer one. */
 export class ServerOutdated extends Error {
   override readonly name = 'ServerOutdated';

@@ -1,0 +1,136 @@
+/**
+ * A lost write must not land on older rows than those on which it was accepted, because a view may show these to more users.
+ * So an accepted write gets its basis (basis.ts) as a proof. A lost one waits until that basis is back, or is refused.
+ */
+import { PROOF_HEADER, parseRecordKey } from '../../records/keys.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
+import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { tagOf } from '../log/row-versions.ts';
+import { hasSurvived, wasResent } from '../log/surviving-versions.ts';
+import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
+import {
+  basisOf,
+  isGuardedRow,
+  touchedBy,
+  type Basis,
+  type Touched,
+  type WrittenRow,
+} from './basis.ts';
+import { waitForLostWrite } from './lost-waits.ts';
+import type { Place } from './orphans.ts';
+import type { Prover } from './proofs.ts';
+import { openBasis, sealBasis } from './sealed-basis.ts';
+import type { SentWrite } from './validate-form.ts';
+import type { WritePlan } from './write-plan.ts';
+
+type Verdict = Accepted | Prepared | Outcome;
+
+/** Each takes 14 bytes in every call's record, also if the call reads fewer rows. */
+const LISTED_OF_CALL_MAX = 8;
+
+const BASIS_LOST: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the server has lost this write, and an earlier change that it depends on has not come back: other users might see it if it is written again',
+};
+
+const ROW_CHANGED: Refused = {
+  errorName: 'Superseded',
+  reason: 'the server has lost this write, and one of its rows has changed since',
+};
+
+export interface Based {
+  readonly sender: Prover;
+  readonly partition: FollowedPartition;
+  readonly plan: WritePlan;
+  readonly write: SentWrite;
+  /** The rows that the decision has read. */
+  readonly read: readonly LogRecord[];
+}
+
+/** 'awaited': a page may still bring what is missing. */
+type Presence = 'present' | 'awaited' | 'lost';
+
+/** A deletion shows nobody anything, and a call in a database does not run again. */
+export const hasBasis = (
+  plan: WritePlan,
+  { call, value }: SentWrite,
+  isOutside: boolean,
+): boolean =>
+  call === undefined
+    ? value !== null && (plan.hasView || plan.children.length > 0)
+    : plan.topicHasViews && !isOutside;
+
+/** Takes the verdict on a write that `hasBasis`. Fails with `AwaitsLostWrite`. */
+export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> {
+  const { sender, partition, plan, write, read } = it;
+  if ('offset' in verdict) return verdict;
+  const place = { services: sender.services, room: write.room, topic: write.topic };
+  const written = 'reason' in verdict ? [] : rowsOf(write, verdict);
+  const touched = await touchedBy(place, partition, written, read);
+  const listedMax = write.call ? LISTED_OF_CALL_MAX : (plan.ancestry?.length ?? 1);
+  const basis = basisOf(touched, listedMax);
+  if (write.call && write.acceptedMs && changesLaterRow(place, touched, write.acceptedMs))
+    return ROW_CHANGED;
+  // A server of 0.3.0 has given no proof.
+  if (write.acceptedMs !== undefined && typeof write.origin === 'string') {
+    const first = openBasis(sender, write, write.origin);
+    const presence = first ? await presenceOf(it, first, basis, touched) : 'lost';
+    if (presence === 'awaited') waitForLostWrite(sender, partition, write);
+    if (presence !== 'present') return 'reason' in verdict ? verdict : BASIS_LOST;
+  }
+  if ('reason' in verdict) return verdict;
+  const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
+  if ('headers' in verdict) return { ...verdict, headers: [...verdict.headers, proof] };
+  const last = verdict.records.at(-1)!;
+  const proven = { ...last, headers: [...last.headers!, proof] };
+  return { records: [...verdict.records.slice(0, -1), proven] };
+}
+
+/** An earlier call could make public what a later write has put into a private row. */
+function changesLaterRow(place: Place, { written, rows }: Touched, acceptedMs: number): boolean {
+  const later = new Set(rows.filter((row) => row.acceptedMs > acceptedMs).map(({ key }) => key));
+  return written.some(
+    ({ key, value }) => value !== null && later.has(key) && isGuardedRow(place, key),
+  );
+}
+
+function rowsOf(write: SentWrite, verdict: Accepted | Prepared): WrittenRow[] {
+  if ('headers' in verdict) return [{ ...verdict, key: write.key! }];
+  return verdict.records.flatMap(({ key, value = null, headers = [] }) => {
+    const rowKey = parseRecordKey(key!).key;
+    return rowKey ? [{ key: rowKey, value, headers }] : [];
+  });
+}
+
+/** `first` is the basis on which the write was accepted. The other two say what it has met now. */
+async function presenceOf(
+  { partition, write }: Based,
+  first: Basis,
+  now: Basis,
+  { rows, ancestors }: Touched,
+): Promise<Presence> {
+  const { room } = write;
+  const acceptedMs = write.acceptedMs!;
+  const isSameResult = first.written === now.written;
+  if (!first.isGuarded || first.versions === now.versions) return 'present';
+  // If the write leaves the same rows as then, only their ancestors can make a difference.
+  const met = isSameResult ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
+  if (isSameResult && ancestors.size === 0) return 'present';
+  const needed = first.listed.filter(({ isAncestor }) => isAncestor || !isSameResult);
+  const tags = new Map(met.map((row) => [tagOf(row), row]));
+  let presence: Presence = 'present';
+  for (const version of needed) {
+    if (tags.delete(version.tag) || (await wasResent(partition, room, version))) continue;
+    if (await hasSurvived(partition, room, version, acceptedMs)) continue;
+    if (!version.isResendable) return 'lost';
+    presence = 'awaited';
+  }
+  const oldest = first.hasMore ? first.listed.at(-1)! : undefined;
+  // The versions that are not listed may be lost. Only the digest of all can show that they are back.
+  if (oldest && !(await hasSurvived(partition, room, oldest, acceptedMs))) return 'awaited';
+  // The write did not meet such a row then, so a lost write had deleted or changed it.
+  const isOutdated = (row: LogRecord): boolean =>
+    row.acceptedMs < acceptedMs && row.offset > (oldest?.offset ?? -1);
+  return [...tags.values()].some(isOutdated) ? 'awaited' : presence;
+}

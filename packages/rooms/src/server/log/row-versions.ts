@@ -1,0 +1,28 @@
+/** Names one version of a row, also beyond a restore. */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import { isOfPage, type LogRecord } from './log-record.ts';
+
+export const TAG_BYTES = 6;
+
+export interface RowVersion {
+  readonly offset: number;
+  /** A result of `tagOf`. */
+  readonly tag: string;
+}
+
+export const isResendable = ({ writer, author }: LogRecord): boolean =>
+  writer !== undefined && isOfPage(writer) && writer.startsWith(`${author}|`);
+
+/** It stays the same if a page sends the write again. */
+export const versionNameOf = (row: LogRecord): string =>
+  JSON.stringify(
+    isResendable(row) ? [row.key, row.writer, row.sequence] : [row.offset, row.timestampMs],
+  );
+
+export const tagOf = (row: LogRecord): string =>
+  bytesToHex(sha256(utf8Encode(versionNameOf(row))).subarray(0, TAG_BYTES));
+
+/** Under this key the store's writes have a version that was sent again. No page's writer has one. */
+export const resentVersionKeyOf = (tag: string): string => `\n#${tag}`;

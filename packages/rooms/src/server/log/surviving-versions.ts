@@ -1,0 +1,26 @@
+/** Finds out whether a log that may have been restored has a version of a row. */
+import type { FollowedPartition } from './followed-partition.ts';
+import { resentVersionKeyOf, tagOf, type RowVersion } from './row-versions.ts';
+
+export const wasResent = (
+  partition: FollowedPartition,
+  room: string,
+  { tag }: RowVersion,
+): Promise<boolean> =>
+  partition.ask(({ writes }) => typeof writes.find(room, resentVersionKeyOf(tag), 0) === 'object');
+
+/** Whether the log has not been restored to a point in front of this version, which existed at the time `atMs`. */
+export async function hasSurvived(
+  partition: FollowedPartition,
+  room: string,
+  { offset, tag }: RowVersion,
+  atMs: number,
+): Promise<boolean> {
+  // If compaction has removed the version, any later record from that time proves it.
+  for (let step = 0; offset + step < partition.nextOffset; step = 2 * step + 1) {
+    const [record] = await partition.readAll([offset + step]);
+    if (record === undefined || record.mark === 'gap') continue;
+    return step === 0 ? record.room === room && tagOf(record) === tag : record.timestampMs <= atMs;
+  }
+  return false;
+}
