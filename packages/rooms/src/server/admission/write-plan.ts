@@ -8,9 +8,8 @@ import {
 } from '../../app/ancestry.ts';
 import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
 import { tableOf } from '../../app/tables.ts';
-import { tableOfKey } from '../../queries/tables.ts';
+import { splitName, tableOfKey } from '../../queries/tables.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
-import { hasViews } from '../readers/queries/query-names.ts';
 import type { Services } from '../services.ts';
 import { kindOfTopic } from './actor-version.ts';
 
@@ -56,7 +55,7 @@ export function planOf(
     rule: table && rules?.write.get(table.name),
     params: rules?.params,
     hasView: table !== undefined && rules?.view?.has(table.name) === true,
-    topicHasViews: hasViews(app, room, topic.name),
+    topicHasViews: [...(rules?.view?.keys() ?? [])].some((it) => splitName(it)[0] === topic.name),
     ancestry: table && ancestryOf(app, rules?.view, table.name),
     children: table ? childTablesOf(app, rules?.view, table.name) : [],
     relatives: table ? relativesOf(app, rules?.view, table.name) : [],

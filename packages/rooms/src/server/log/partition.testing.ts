@@ -82,7 +82,12 @@ export class Partition {
   add(fields: Partial<LogRecord>): LogRecord {
     const usual = { room: 'r', key: this.hasRows ? '' : null, author: 'ada', value: bytes('{}') };
     const timestampMs = this.clock.wallTimeMs();
-    const record = NOTHING.with({ ...usual, offset: this.nextOffset, timestampMs, ...fields });
+    const place = {
+      offset: this.nextOffset,
+      timestampMs,
+      acceptedMs: fields.timestampMs ?? timestampMs,
+    };
+    const record = NOTHING.with({ ...usual, ...place, ...fields });
     this.log.push(record);
     applyRecord(this.store, record, this.hasRows);
     return record;
