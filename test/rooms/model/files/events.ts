@@ -122,6 +122,9 @@ async function restoreWithDevices(step: Step): Promise<string | undefined> {
   await site.restore();
   await site.untilRecovered();
   await world.wait(RESENT_MS);
+  // A lost write may wait for a minute for one that it depends on.
+  const isSent = (): boolean => site.devices.every(({ front }) => !front.getSnapshot().pending);
+  if (!isSent()) await world.until(isSent);
   model.items = await site.storedItems();
   for (const item of [...model.items, ...model.formers]) model.obscureEvents.add(nameOf(item));
   for (const file of model.files.filter((it) => it.wasReferenced)) {
