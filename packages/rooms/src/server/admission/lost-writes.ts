@@ -1,6 +1,7 @@
 /**
  * Decides about the writes that pages send again because a restored cluster has lost them. Pages return in any order, so
- * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it.
+ * the time at which a write was first accepted decides: a lost write undoes nothing that was accepted after it. An update
+ * waits for its lost row. See lost-basis.ts for rows with a view.
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { tableOfRecord } from '../../app/tables.ts';
@@ -12,10 +13,17 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
-import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
+import {
+  ServerOutdated,
+  type Accepted,
+  type Outcome,
+  type Prepared,
+  type Refused,
+} from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
+import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
 import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
@@ -39,6 +47,12 @@ const superseded = (since: string): Refused => ({
   reason: `the server has lost this write, and ${since} since`,
 });
 
+/** The restore may have undone a deploy for good, so a lost write does not wait for its version. */
+export const OF_LATER_VERSION: Refused = {
+  errorName: 'SchemaMismatch',
+  reason: 'the server has lost this write, and now has an earlier version of the app',
+};
+
 /** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
 export function claimOfResent(sender: Changer & Prover, write: SentWrite): string | undefined {
   const { target, sequence, isRepeated, acceptedMs } = write;
@@ -49,10 +63,22 @@ export function claimOfResent(sender: Changer & Prover, write: SentWrite): strin
 }
 
 export async function decideResent(it: Resent): Promise<Verdict> {
-  const { sender, partition, write } = it;
-  const { acceptedMs, origin } = write;
+  const { acceptedMs } = it.write;
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
+  try {
+    const verdict = await decideLost(it, acceptedMs);
+    if (!('reason' in verdict)) endWait(it.sender, it.partition, it.write);
+    return verdict;
+  } catch (error) {
+    if (error instanceof ServerOutdated) return OF_LATER_VERSION;
+    throw error;
+  }
+}
+
+async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
+  const { sender, partition, write } = it;
+  const { origin } = write;
   if (acceptedMs <= ((await deletedMs(sender.services.logs, write, sender.author)) ?? -1))
     return superseded('the room or your records were deleted');
   // It runs again, on the rows as they are now. See `rowsOfLostCall`.
@@ -103,6 +129,10 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   const verdict = await it.authorize();
+  const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
+  // With a proof the write has waited already, if a page can bring the row.
+  if (isRowAwaited && typeof it.write.origin !== 'string')
+    waitForLostWrite(it.sender, it.partition, it.write);
   // Pages forget the writes of a deleted row, so a rule may miss the row that it would let this user delete.
   return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
 }
