@@ -1,8 +1,8 @@
 /** Checks an app's handlers, and fills in their defaults. */
 import { checkOptions } from '@odradek/ports/options';
 import { HANDLER_OPTIONS } from './option-tables.ts';
-import type { CheckedHandler, Handler } from './handler-api.ts';
-import type { AnyTopic } from './rules.ts';
+import type { Handler } from './handler-api.ts';
+import type { AnyTopic, CheckedHandler } from './rules.ts';
 import { storingTopicOf } from './tables.ts';
 
 const NAME = /^[\w.-]{1,64}$/;

@@ -1,10 +1,5 @@
 /** The types of an app's handlers: server code that gets each accepted write of a topic. */
-import type { Topic } from '@odradek/client';
 import type { ServerRoom } from '../server/server-code/room-api.ts';
-import type { AnyTopic, Topics, Write } from './rules.ts';
-
-// oxlint-disable-next-line typescript/no-explicit-any -- a list of topics does not tell which name has which values
-type Unchecked = any;
 
 /** An accepted write, as a handler gets it. */
 export type HandledWrite<Value> = {
@@ -18,7 +13,7 @@ export type HandledWrite<Value> = {
   readonly eventId: string;
   /** The author of the event or the row. It differs from `author` if somebody else edits or removes an event. */
   readonly owner: string | null;
-  readonly headers: Write<unknown, unknown>['headers'];
+  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[];
   /** The offset of the record. That of an edit or a removal is its event's. A restore can change it: prefer `eventId`. */
   readonly offset: number;
   readonly timestampMs: number;
@@ -110,24 +105,4 @@ export interface ChangeHandler<Name, Value> extends Omit<
   readonly handle: (write: HandledChange<Value>, context: HandlerContext) => unknown;
   /** It begins with the rows that exist. */
   readonly from?: 'earliest';
-}
-
-type AnyHandler<Name, Value> = Handler<Name, Value> | ChangeHandler<Name, Value>;
-
-export type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
-  ? AnyHandler<string, Unchecked>
-  : {
-      [Name in keyof T]: AnyHandler<
-        Name,
-        T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never
-      >;
-    }[keyof T];
-
-/** A handler with its defaults. */
-export interface CheckedHandler
-  extends
-    Required<Omit<Handler<AnyTopic, unknown>, 'onErased' | 'formerly' | 'previous'>>,
-    Pick<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'> {
-  readonly name: string;
-  readonly previous: boolean;
 }

@@ -4,7 +4,6 @@ export type { Limits, LimitOptions, Rates } from './limits.ts';
 export { refuse } from './rules.ts';
 export type {
   ChangeHandler,
-  CheckedHandler,
   HandledChange,
   HandledErasure,
   HandledWrite,

@@ -3,7 +3,7 @@ import type { Topic } from '@odradek/client';
 import type { FileRef } from '../files/reference.ts';
 import type { Mutation } from '../mutations/api.ts';
 import type { FieldOf, Table } from '../queries/api.ts';
-import type { CheckedHandler, HandlerOf } from './handler-api.ts';
+import type { ChangeHandler, Handler } from './handler-api.ts';
 import type { LimitOptions, Limits } from './limits.ts';
 import type { ActorRecord, ShownRecord } from '../records/actors.ts';
 import type { Refusal } from './refusal.ts';
@@ -246,6 +246,26 @@ export interface RoomRules<U, P, T extends Topics> {
   readonly signals?: boolean | Rule<U, SignalOf<P>>;
   /** Opens the room's topics of events over HTTP, as Durable Streams. */
   readonly streams?: boolean | StreamRules<U, P>;
+}
+
+type AnyHandler<Name, Value> = Handler<Name, Value> | ChangeHandler<Name, Value>;
+
+type HandlerOf<T extends Topics> = T extends readonly AnyTopic[]
+  ? AnyHandler<string, Unchecked>
+  : {
+      [Name in keyof T]: AnyHandler<
+        Name,
+        T[Name] extends Topic<Unchecked, Unchecked, unknown, infer Value> ? Value : never
+      >;
+    }[keyof T];
+
+/** A handler with its defaults. */
+export interface CheckedHandler
+  extends
+    Required<Omit<Handler<AnyTopic, unknown>, 'onErased' | 'formerly' | 'previous'>>,
+    Pick<Handler<AnyTopic, unknown>, 'onErased' | 'formerly'> {
+  readonly name: string;
+  readonly previous: boolean;
 }
 
 /** The standard `Request` with which the page has opened its WebSocket. */

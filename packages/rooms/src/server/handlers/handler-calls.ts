@@ -2,12 +2,12 @@
 import { lifted, versionOf } from '@odradek/client/versions';
 import { Tally } from '@odradek/ports/metrics';
 import type {
-  CheckedHandler,
   HandledChange,
   HandledErasure,
   HandledWrite,
   HandlerContext,
 } from '../../app/handler-api.ts';
+import type { CheckedHandler } from '../../app/rules.ts';
 import { headerText } from '../../records/changes.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';

@@ -6,7 +6,7 @@ import { PROGRESS_ROOM } from '../log/handler-rows.ts';
 import type { Place } from '../log/log-port.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { LogEnds } from './log-ends.ts';
-import type { CheckedHandler } from '../../app/handler-api.ts';
+import type { CheckedHandler } from '../../app/rules.ts';
 import { storingTopicOf } from '../../app/tables.ts';
 
 /** A server with a newer version of the app writes here to ask a holder for its claim. The keys are those of the progress. */
