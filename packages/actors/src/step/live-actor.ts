@@ -16,6 +16,7 @@ import { OUTLET, type Outlet, type Publication } from './outlet.ts';
 import { persisted } from './persist.ts';
 import { restore, versionOf, type Inspect } from './restore.ts';
 import { Savepoint } from './savepoint.ts';
+import { outlineOf } from './timer-succession.ts';
 import { Timers, type Timer } from './timers.ts';
 import { ROOT, actorAt, pathsOf, type InnerActor } from './tree.ts';
 
@@ -100,6 +101,8 @@ export class LiveActor {
     this.address = new Reference(kind.name, id);
     this.born = born;
     this.effects = new Effects(kind, surroundings.gate);
+    const isMigrated = state?.timers !== undefined && state.version < versionOf(kind);
+    const former = isMigrated ? outlineOf(state.snapshot) : undefined;
     this.#root = restore(kind, id, state, inspect, creation) as unknown as InnerActor;
     this.#family = new Family(this.#root);
     this.#system = this.#root.system as unknown as InnerSystem;
@@ -108,8 +111,8 @@ export class LiveActor {
     this.#root.subscribe({ error: ignore });
     if (state === null) return;
     this.#phase = 'restoring';
+    this.timers.restore({ actor: this.#root, former }, state.timers ?? []);
     this.#root.start();
-    this.timers.restore(this.#root, state.timers ?? []);
     this.effects.restore(this.#root, state.effects ?? []);
     this.finishedMs = state.finishedMs;
     this.#phase = 'waiting';

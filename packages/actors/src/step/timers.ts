@@ -1,8 +1,8 @@
 /** Takes the place of XState's scheduler. It only keeps the delayed events, and the host says when they are due. */
-import type { AnyActorRef, AnyEventObject, AnyMachineSnapshot } from 'xstate';
+import type { AnyActorRef, AnyEventObject } from 'xstate';
 import { Reference } from '../records/address.ts';
 import type { Path, StoredTimer } from '../records/stored-actor.ts';
-import { actorAt } from './tree.ts';
+import { heirAt, isAfter, successorsOf, type Heir } from './timer-succession.ts';
 
 export interface Timer {
   readonly id: string | undefined;
@@ -13,8 +13,6 @@ export interface Timer {
   readonly isShadowed?: true | undefined;
   readonly isSetAside: true | undefined;
 }
-
-const AFTER = 'xstate.after.';
 
 export class Timers {
   /** The earliest first. */
@@ -78,22 +76,27 @@ export class Timers {
     }));
   }
 
-  restore(root: AnyActorRef, stored: readonly StoredTimer[]): void {
-    const taken = new Set(stored.map(({ from, event }) => `${from.join()} ${event.type}`));
-    for (const { id, from, to, event, dueMs, isShadowed, isSetAside } of stored) {
-      const source = actorAt(root, from);
-      const target = to instanceof Reference ? to : actorAt(root, to as Path);
-      if (source === undefined || target === undefined) continue;
-      const timer = { id, source, target, event, dueMs, isShadowed, isSetAside };
-      if (!event.type.startsWith(AFTER)) {
-        this.#timers.push(timer);
-        continue;
+  /** Throws if the timers do not fit the machine. */
+  restore(root: Heir, stored: readonly StoredTimer[]): void {
+    const successors = new Map<string, ReturnType<typeof successorsOf>>();
+    const successorOf = (timer: StoredTimer, source: Heir): StoredTimer | undefined => {
+      const key = timer.from.join();
+      if (!successors.has(key)) {
+        const own = stored.filter((it) => isAfter(it) && it.from.join() === key);
+        successors.set(key, successorsOf(own, source));
       }
-      const type = successorOf(event.type, source, (it) => !taken.has(`${from.join()} ${it}`));
-      if (type === undefined) continue;
-      taken.add(`${from.join()} ${type}`);
-      this.#timers.push({ ...timer, id: type, event: { type } });
+      return successors.get(key)!.get(timer);
+    };
+    for (const each of stored) {
+      const source = heirAt(root, each.from);
+      const target = each.to instanceof Reference ? each.to : heirAt(root, each.to as Path)?.actor;
+      if (source === undefined || target === undefined) continue;
+      const timer = isAfter(each) ? successorOf(each, source) : each;
+      if (timer === undefined) continue;
+      const { id, event, dueMs, isShadowed, isSetAside } = timer;
+      this.#timers.push({ id, source: source.actor, target, event, dueMs, isShadowed, isSetAside });
     }
+    this.#timers.sort((one, other) => one.dueMs - other.dueMs);
   }
 
   #shadow({ source, id }: Timer): void {
@@ -101,22 +104,4 @@ export class Timers {
     for (const [at, it] of this.#timers.entries())
       if (it.source === source && it.id === id) this.#timers[at] = { ...it, isShadowed: true };
   }
-}
-
-/**
- * The event of an `after` is named by its delay and its state. If a deployment changes either, the old event would do
- * nothing, and the actor would wait for ever. So the timer goes to the `after` that has kept the other part.
- */
-function successorOf(
-  type: string,
-  source: AnyActorRef,
-  isFree: (type: string) => boolean,
-): string | undefined {
-  const waiting = (source.getSnapshot() as AnyMachineSnapshot)._nodes.flatMap(({ after }) => after);
-  if (waiting.some(({ eventType }) => eventType === type)) return type;
-  const free = waiting.filter(({ eventType }) => isFree(eventType));
-  const successor =
-    free.find(({ source: state }) => type.endsWith(`.${state.id}`)) ??
-    free.find(({ delay }) => type.startsWith(`${AFTER}${String(delay)}.`));
-  return successor?.eventType;
 }

@@ -377,6 +377,73 @@ describe('a deployment', () => {
   });
 });
 
+describe('a running timer', () => {
+  const MINUTE_MS = 60_000;
+  const waiting = { waiting: { after: { [MINUTE_MS]: { actions: note }, [10 * MINUTE_MS]: 'over' } } };
+  const machineOf = (states: object, more = {}): AnyStateMachine =>
+    setup({
+      delays: { long: ({ context }) => (context as { longMs: number }).longMs },
+      actors: { child: createMachine({ initial: 'on', states: { on: { after: { [10 * MINUTE_MS]: 'off' } }, off: { type: 'final' } } }) },
+    }).createMachine({
+      id: 'job',
+      context: { notes: '', longMs: 20 * MINUTE_MS },
+      initial: Object.keys(states)[0],
+      states: { ...states, over: {} },
+      ...more,
+    } as never);
+
+  /** The deployment comes in the actor's third minute. */
+  async function deploy(from: object, to: AnyStateMachine, migrate: (it: never) => object) {
+    const { world, startHost, ask, load, list } = await startWorld();
+    const v1 = kindOf(machineOf(from));
+    const v2 = kindOf(to, { version: 2, migrate });
+    const first = startHost(v1);
+    await ask(v1, '1', 'go');
+    await world.wait(2 * MINUTE_MS);
+    first.kill();
+    const { errors } = startHost(v2);
+    const after = async (minutes: number) => {
+      await world.wait(minutes * MINUTE_MS);
+      return load(v2, '1');
+    };
+    return { after, errors, waiting: () => list(v2, { isWaiting: true }) };
+  }
+  const rename = (it: object): object => Object.assign(it, { value: 'open' });
+
+  it.each([20 * MINUTE_MS, 'long'])('goes to a renamed state with the delay %s', async (delay) => {
+    const open = { after: { [MINUTE_MS]: { actions: note }, [delay]: 'over' } };
+    const { after, errors } = await deploy(waiting, machineOf({ open }), rename);
+    expect((await after(17)).value).toBe('open');
+    expect([await after(2), errors]).toMatchObject([{ value: 'over', context: { notes: 'timer ' } }, []]);
+  });
+
+  it.each(['job', 'task'])('does not go to an `after` that has passed, in the machine %s', async (id) => {
+    const after = { [MINUTE_MS]: { actions: note }, [20 * MINUTE_MS]: 'over' };
+    const next = await deploy(waiting, machineOf({ waiting: { after } }, { id }), (it) => it);
+    expect(await next.after(9)).toMatchObject({ value: 'over', context: { notes: 'timer ' } });
+  });
+
+  it('ends with its `after`', async () => {
+    const to = machineOf({ open: {} }, { after: { 1: '.over' } });
+    const { after, errors } = await deploy(waiting, to, rename);
+    expect([(await after(30)).value, errors]).toEqual(['open', []]);
+  });
+
+  it('follows a renamed child', async () => {
+    const invoking = (id: string) => ({ waiting: { invoke: { id, src: 'child', onDone: 'over' } } });
+    const { after } = await deploy(invoking('old'), machineOf(invoking('new')), (it: { children: { old: object } }) => ({ ...it, children: { new: it.children.old } }));
+    expect((await after(9)).value).toBe('over');
+  });
+
+  it('lets its actor wait if it could go to several states', async () => {
+    const open = { initial: 'idle', states: { idle: { after: { 5: {} } } }, after: { 7: 'over' } };
+    const next = await deploy(waiting, machineOf({ open }), (it: object) => ({ ...it, value: { open: 'idle' } }));
+    await next.after(9);
+    expect(await next.waiting()).toEqual(['1']);
+    expect(String(next.errors)).toContain('the `id` of the former state');
+  });
+});
+
 describe('a caller', () => {
   it('may repeat an event with its key, also to another host, until the key expires', async () => {
     const { world, startHost, ask } = await startWorld();
