@@ -4,7 +4,7 @@
 export interface FailedWrite {
   /** The `id` that the handler has got. */
   readonly id: string;
-  /** Empty if the entry stands for the writes that retention has removed before the handler got them. */
+  /** Empty if the entry stands for the writes that retention or compaction has removed before the handler got them. */
   readonly room: string;
   /** The message of the last error. */
   readonly error: string;

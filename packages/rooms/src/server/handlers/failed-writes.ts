@@ -24,7 +24,7 @@ import { sharingRuns } from '../waiting.ts';
 
 const FAILURES_MAX = 10_000;
 const ERROR_LENGTH_MAX = 500;
-/** Nobody knows the rooms of records that retention has removed. */
+/** Nobody knows the rooms of records that have left the log. */
 const NO_ROOM = '';
 
 export class FailedWrites implements HandlerFailures {

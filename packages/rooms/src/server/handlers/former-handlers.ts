@@ -104,7 +104,8 @@ function merged(former: Progress, own: Progress): Progress | undefined {
   const open = place.open.filter((offset) => offset < start);
   if (place.next >= start && open.length === 0) return undefined;
   const handled = { from: start, until: own.next, except: own.open };
-  return { ...own, start: 0, next: Math.min(place.next, start), open, handled, parked: undefined };
+  const next = Math.min(place.next, start);
+  return { ...own, start: 0, next, open, handled, parked: undefined, sinceMs: former.sinceMs };
 }
 
 async function copyRows({ logs }: Services, from: string, to: string): Promise<void> {

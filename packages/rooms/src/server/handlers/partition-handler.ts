@@ -8,6 +8,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 import { Changes, retryPauseMs } from '../waiting.ts';
 import { Gaps } from './gaps.ts';
+import { LostDeletions } from './lost-deletions.ts';
 import { reportMissed } from './missed-records.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
@@ -237,14 +238,24 @@ export class PartitionHandler {
     const gaps = new Gaps(this.parts, partition, claimed);
     const save = async (holder: string | undefined): Promise<void> => {
       [savedMs, savedCount] = [this.#nowMs, writes.doneCount];
+      const progress = writes.progressAt(next);
+      deletions.noteProgress(progress);
       stored = await this.#row.replace(stored, {
-        ...writes.progressAt(next),
+        ...progress,
+        sinceMs: deletions.sinceMs,
         holder,
         isOffered,
         hasGaps: gaps.isDue || undefined,
       });
       this.#movedMs = services.clock.wallTimeMs();
     };
+    // It repeats what is stored, because the search may come before `writes` has the unfinished ones.
+    const deletions: LostDeletions = new LostDeletions(this.parts, partition, claimed, async () => {
+      if (this.#stopping.isClosed) throw new Error('the server stops');
+      if (stored === undefined || this.#nowMs - savedMs < RENEW_MS) return;
+      savedMs = this.#nowMs;
+      stored = await this.#row.replace(stored, stored);
+    });
     const mayRead = (): boolean => !writes.isFull && next < partition.nextOffset;
     const isOver = (): boolean =>
       this.#stopping.isClosed || partition.restarts !== restarts || isOffered === true;
@@ -253,10 +264,10 @@ export class PartitionHandler {
 
     const resumed = await partition.readAll(claimed.open);
     gaps.noteResumed(resumed);
-    const missed = claimed.open.find(
-      (at) => at < partition.logStart && !resumed.some(({ offset }) => offset === at),
-    );
-    if (missed !== undefined) await reportMissed(this.parts, partition, missed);
+    const missing = claimed.open.filter((at) => !resumed.some(({ offset }) => offset === at));
+    const expired = missing.find((at) => at < partition.logStart);
+    if (expired !== undefined) await reportMissed(this.parts, partition, expired);
+    else await deletions.checkOpen(missing);
     const unlisten = this.#row.listen('requests', () => {
       if ((stored?.parked?.version ?? 0) > calls.version) isOffered = true;
     });
@@ -273,6 +284,7 @@ export class PartitionHandler {
             const read = await readOnward(partition, next);
             gaps.noteRead(next, read);
             if (read.isExpired) await reportMissed(this.parts, partition, next);
+            if (read.isThinned) await deletions.check(next, read.next, read.records);
             for (const { room } of read.records.filter(isErasure)) writes.unpark(room);
             ahead = { records: read.records.filter(isWanted).toReversed(), next: read.next };
           }

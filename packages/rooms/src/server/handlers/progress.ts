@@ -29,6 +29,8 @@ export interface Progress {
   readonly retried?: readonly number[] | undefined;
   /** The timestamp of the first in `open`. */
   readonly oldestMs?: number | undefined;
+  /** What the handler has yet to get was written after this time, or before the handler began. */
+  readonly sinceMs?: number | undefined;
   /** Set if rooms wait for a newer version of the topic: the lowest that helps, and how many of `open` are theirs. */
   readonly parked?:
     | { readonly version: number; readonly rooms: number; readonly writes: number }
@@ -94,7 +96,10 @@ export class ProgressRow {
   /** As far as this server has read the state topic. */
   async read(): Promise<Progress | undefined> {
     const row = await this.#logs.state.partition.row(PROGRESS_ROOM, this.#key);
-    return (this.latest = parse(row?.value && utf8Decode(row.value)));
+    const stored = parse(row?.value && utf8Decode(row.value));
+    // A handler that has not worked yet has no `sinceMs`, and neither has one of an earlier release.
+    this.latest = stored && { sinceMs: stored.oldestMs ?? row!.timestampMs, ...stored };
+    return this.latest;
   }
 
   /** Returns what it has stored. Undefined if the row is not `expected` any more. */

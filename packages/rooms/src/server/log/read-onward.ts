@@ -1,6 +1,6 @@
 /** Reads a partition in the order of its log, with the marks, the replaced rows and the records of all rooms. */
 import { Fetched } from '@odradek/client/internals';
-import { ErrorCode } from '@odradek/protocol/core';
+import { ErrorCode, batchesIn } from '@odradek/protocol';
 import { LogRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 
@@ -16,6 +16,8 @@ interface Onward {
   readonly next: number;
   /** Whether retention has removed the offsets up to `next`. */
   readonly isExpired: boolean;
+  /** Whether the log has lost records below `next` in another way. The offsets of transactions' markers do not count. */
+  readonly isThinned: boolean;
 }
 
 /** Returns some records from `from` on, which is below `partition.nextOffset`. The store has them all. */
@@ -36,5 +38,17 @@ export async function readOnward(partition: ReadablePartition, from: number): Pr
   }
   // A new leader may not serve these records yet.
   if (next <= from) throw client.error(ErrorCode.OFFSET_NOT_AVAILABLE);
-  return { records, next: Math.min(next, end), isExpired: data === undefined };
+  next = Math.min(next, end);
+  const isThinned = records.length < next - from && lacksRecords(data?.records, from, next);
+  return { records, next, isExpired: data === undefined, isThinned };
+}
+
+function lacksRecords(batches: Uint8Array | null | undefined, from: number, end: number): boolean {
+  let expected = from;
+  for (const batch of batchesIn(batches ?? new Uint8Array(0))) {
+    if (expected >= end) break;
+    if (batch.baseOffset > expected || batch.recordCount <= batch.lastOffsetDelta) return true;
+    expected = batch.nextOffset;
+  }
+  return false;
 }
