@@ -96,11 +96,14 @@ export function successorsOf(
   if (successors.size === timers.length) return successors;
   keepTimes(({ source }, type) => type.endsWith(`.${source.id}`));
   keepTimes(({ delay }, type) => type.startsWith(`${AFTER}${String(delay)}.`));
-  keepTimes(({ source }, type) => source.path.length > 0 && type.endsWith(`.${source.path.join('.')}`));
+  keepTimes(
+    ({ source }, type) => source.path.length > 0 && type.endsWith(`.${source.path.join('.')}`),
+  );
 
   const orphans = left();
   const value = former?.value;
-  if (value === undefined || orphans.length === 0 || snapshot.status !== 'active') return successors;
+  if (value === undefined || orphans.length === 0 || snapshot.status !== 'active')
+    return successors;
   const unstarted = [...free.values()].filter(({ source }) => !isIn(value, source.path));
   const states = new Set(unstarted.map(({ source }) => source.id));
   if (states.size > 1 && unstarted.length > orphans.length)

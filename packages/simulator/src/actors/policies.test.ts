@@ -379,11 +379,18 @@ describe('a deployment', () => {
 
 describe('a running timer', () => {
   const MINUTE_MS = 60_000;
-  const waiting = { waiting: { after: { [MINUTE_MS]: { actions: note }, [10 * MINUTE_MS]: 'over' } } };
+  const waiting = {
+    waiting: { after: { [MINUTE_MS]: { actions: note }, [10 * MINUTE_MS]: 'over' } },
+  };
   const machineOf = (states: object, more = {}): AnyStateMachine =>
     setup({
       delays: { long: ({ context }) => (context as { longMs: number }).longMs },
-      actors: { child: createMachine({ initial: 'on', states: { on: { after: { [10 * MINUTE_MS]: 'off' } }, off: { type: 'final' } } }) },
+      actors: {
+        child: createMachine({
+          initial: 'on',
+          states: { on: { after: { [10 * MINUTE_MS]: 'off' } }, off: { type: 'final' } },
+        }),
+      },
     }).createMachine({
       id: 'job',
       context: { notes: '', longMs: 20 * MINUTE_MS },
@@ -414,14 +421,20 @@ describe('a running timer', () => {
     const open = { after: { [MINUTE_MS]: { actions: note }, [delay]: 'over' } };
     const { after, errors } = await deploy(waiting, machineOf({ open }), rename);
     expect((await after(17)).value).toBe('open');
-    expect([await after(2), errors]).toMatchObject([{ value: 'over', context: { notes: 'timer ' } }, []]);
+    expect([await after(2), errors]).toMatchObject([
+      { value: 'over', context: { notes: 'timer ' } },
+      [],
+    ]);
   });
 
-  it.each(['job', 'task'])('does not go to an `after` that has passed, in the machine %s', async (id) => {
-    const after = { [MINUTE_MS]: { actions: note }, [20 * MINUTE_MS]: 'over' };
-    const next = await deploy(waiting, machineOf({ waiting: { after } }, { id }), (it) => it);
-    expect(await next.after(9)).toMatchObject({ value: 'over', context: { notes: 'timer ' } });
-  });
+  it.each(['job', 'task'])(
+    'does not go to an `after` that has passed, in the machine %s',
+    async (id) => {
+      const after = { [MINUTE_MS]: { actions: note }, [20 * MINUTE_MS]: 'over' };
+      const next = await deploy(waiting, machineOf({ waiting: { after } }, { id }), (it) => it);
+      expect(await next.after(9)).toMatchObject({ value: 'over', context: { notes: 'timer ' } });
+    },
+  );
 
   it('ends with its `after`', async () => {
     const to = machineOf({ open: {} }, { after: { 1: '.over' } });
@@ -430,14 +443,23 @@ describe('a running timer', () => {
   });
 
   it('follows a renamed child', async () => {
-    const invoking = (id: string) => ({ waiting: { invoke: { id, src: 'child', onDone: 'over' } } });
-    const { after } = await deploy(invoking('old'), machineOf(invoking('new')), (it: { children: { old: object } }) => ({ ...it, children: { new: it.children.old } }));
+    const invoking = (id: string) => ({
+      waiting: { invoke: { id, src: 'child', onDone: 'over' } },
+    });
+    const { after } = await deploy(
+      invoking('old'),
+      machineOf(invoking('new')),
+      (it: { children: { old: object } }) => ({ ...it, children: { new: it.children.old } }),
+    );
     expect((await after(9)).value).toBe('over');
   });
 
   it('lets its actor wait if it could go to several states', async () => {
     const open = { initial: 'idle', states: { idle: { after: { 5: {} } } }, after: { 7: 'over' } };
-    const next = await deploy(waiting, machineOf({ open }), (it: object) => ({ ...it, value: { open: 'idle' } }));
+    const next = await deploy(waiting, machineOf({ open }), (it: object) => ({
+      ...it,
+      value: { open: 'idle' },
+    }));
     await next.after(9);
     expect(await next.waiting()).toEqual(['1']);
     expect(String(next.errors)).toContain('the `id` of the former state');
