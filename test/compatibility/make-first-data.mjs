@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -18,6 +18,7 @@ import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earli
 import { makeHighTime } from './high-time/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { issueMakers } from './issues/make.mjs';
+import { makeMissedWrites } from './missed-writes/make.mjs';
 import { makeOperatorEdits } from './operator-edits/make.mjs';
 import { makeLongLists, makePaths } from './paths/make.mjs';
 import { makeFileClaims } from './postponed-files/make-claims.mjs';
@@ -995,6 +996,18 @@ const MAKERS = {
     return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
   },
 
+  async 'call-order'() {
+    const folder = await mkdtemp(join(tmpdir(), 'postgres-'));
+    for (const name of ['postgres-shop.ts', 'postgres-call-order.ts'])
+      await cp(new URL(name, import.meta.url), join(checkout, '.cache/maker', name));
+    await runProgram(`
+      import { fillWithEarlyCalls } from './.cache/maker/postgres-call-order.ts';
+      await fillWithEarlyCalls('${folder}');
+      process.exit();
+    `);
+    return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
+  },
+
   /** `odradek/postgres` alone. It imports the rooms of whoever runs it. */
   async 'postgres-bridge'() {
     const code = await bundled(checkout, {
@@ -1060,6 +1073,7 @@ const MAKERS = {
   },
 
   restores: () => makeRestores(writeProgram),
+  'missed-writes': () => makeMissedWrites(writeProgram),
 
   /** Bob has read two of three events. */
   async 'read-markers'() {

@@ -32,7 +32,7 @@ export function shopApp(db: Postgres, onItem?: (key: string | null) => void): Ap
   return defineApp({
     topics: [items!, labels!, topic('news', { keep: 'forever', partitions: 1 })],
     authenticate: () => undefined,
-    rooms: { shop: { read: () => true, mutations: [inSql] } },
+    rooms: { shop: { read: () => true, write: { items: () => true }, mutations: [inSql] } },
     ...(onItem && {
       handlers: {
         items: { topic: 'items', handle: (it: { key: string | null }) => onItem(it.key) },

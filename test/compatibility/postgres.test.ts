@@ -4,6 +4,7 @@ import { postgres } from '@odradek/postgres';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { connect as connectBus } from '../../packages/node/src/entries/index.ts';
 import {
   install,
   installSql,
@@ -159,6 +160,22 @@ it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async
   expect(await column("select proname from pg_proc where proname ~ '^sync_'")).toEqual([]);
   expect(await db.syncTable('items', ITEMS)).toBe(0);
   expect(await postgres(connect('owner', STOCK_PATH)).syncTable(LABELS_TABLE, LABELS)).toBe(0);
+});
+
+it("the calls of f16702b7 that follow lost writes are stored in nobody's name", async () => {
+  const { pool, serve } = await open('call-order-f16702b7');
+  await watchTables(pool, quietLogger('shop'));
+  const { broker, room, newsUpTo } = await serve();
+  expect(await newsUpTo('added 10')).toEqual(['added 1', 'added 10']);
+  await expect.poll(() => room.read('items')).toMatchObject([{ value: { n: 11 }, author: 'ann' }]);
+  await using bus = await connectBus({ brokers: broker.brokers });
+  const writers: unknown[] = [];
+  for await (const { headers } of bus.consume('items', { from: 'earliest' })) {
+    const texts = new Map(headers.map(({ key, value }) => [key, String(Buffer.from(value!))]));
+    if (texts.get('odradek.author') === 'ann') writers.push(texts.get('odradek.write'));
+    if (writers.length === 2) break;
+  }
+  expect(writers).toEqual(['.!:0', '.!:0']);
 });
 
 it.each(['postgres-6c7b300d', REMEMBERING])(

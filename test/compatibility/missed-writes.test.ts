@@ -1,0 +1,22 @@
+/** Opens the failure that stands for a handler's missed writes (missed-writes/make.mjs). */
+import { expect, it } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
+import { appOf } from './missed-writes/app.ts';
+import { storedData, unpack, type StoredFiles } from './stored-data.ts';
+
+it('the missed writes of 95d482fd are listed, and can only be discarded', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData<StoredFiles>('missed-writes-95d482fd'), folder.path);
+  const handled: unknown[] = [];
+  const app = appOf(({ value }) => void handled.push(value));
+  await using broker = await startBroker({ app, port: 0, dataDir: folder.path });
+  await broker.room('team').publish('notes', { value: 'new' });
+  await expect.poll(() => handled).toEqual(['new']);
+  const failures = broker.failures('mail');
+  const listed = await failures.list();
+  expect(listed).toMatchObject([{ room: '', error: expect.stringContaining('retention') }]);
+  await expect(failures.retry(listed[0]!.id)).rejects.toThrow('discard it');
+  expect(await failures.discard(listed[0]!.id)).toBe(true);
+  expect(await failures.list()).toEqual([]);
+});
