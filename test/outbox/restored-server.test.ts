@@ -10,6 +10,7 @@ import { produceApi } from '../../packages/client/src/cluster/api.ts';
 import { text } from './outbox-setup.ts';
 import { VirtualSetup } from './virtual-setup.ts';
 import type { Imitation } from './virtual-setup.ts';
+import { writeOnly } from './write-only.ts';
 
 type Produce = Body<typeof produceRequest>;
 
@@ -201,6 +202,41 @@ describe('after a restore, an outbox', () => {
       expect(setup.outbox.getSnapshot().notices).toMatchObject([
         { kind: 'serverWentBack', resent: [], lost: [range(0, 2)] },
       ]);
+    }));
+
+  it('sends the records that it may not read again, if the server has never seen its producer id', () =>
+    VirtualSetup.run(async (setup) => {
+      await setup.write('t', 'old');
+      const backup = await setup.backUp();
+      setup.imitation = writeOnly;
+      setup.startSender();
+      await setup.publish('t', 'a');
+      await setup.stopSender();
+      await setup.restore(backup);
+      await setup.pass(2_000);
+      await setup.write('t', 'x', 'y');
+      setup.startSender();
+      await setup.rest();
+      expect(await setup.values('t')).toEqual(['old', 'x', 'y', 'a']);
+      expect(setup.outbox.getSnapshot().notices).toMatchObject([
+        { kind: 'serverWentBack', resent: [range(0, 0)], lost: [] },
+      ]);
+    }));
+
+  it('misses no record that it may not read, if the clock of another producer is ahead', () =>
+    VirtualSetup.run(async (setup) => {
+      const producer = new Producer(setup.server(), { mayCreateTopics: true });
+      const timestampMs = setup.clock.wallTimeMs() + 600_000;
+      await producer.send('t', { value: text('ahead'), timestampMs });
+      setup.imitation = writeOnly;
+      setup.startSender();
+      await setup.publish('t', 'a');
+      await setup.stopSender();
+      await producer.send('t', { value: text('further'), timestampMs: timestampMs + 1 });
+      await producer.close();
+      setup.startSender();
+      await setup.rest();
+      expect([await setup.values('t'), kinds(setup)]).toEqual([['ahead', 'a', 'further'], []]);
     }));
 
   it('names the records of a topic that was created after the backup, and again since', () =>

@@ -98,9 +98,19 @@ export interface MetadataQuery {
    * @defaultValue false
    */
   readonly mayCreate?: boolean;
+  /**
+   * Whether the answer has each topic's `topicAuthorizedOperations`.
+   *
+   * @defaultValue false
+   */
+  readonly withRights?: boolean;
 }
 
-const METADATA_OPTIONS: OptionTable<MetadataQuery> = { topics: 'list', mayCreate: 'truthy' };
+const METADATA_OPTIONS: OptionTable<MetadataQuery> = {
+  topics: 'list',
+  mayCreate: 'truthy',
+  withRights: 'truthy',
+};
 
 const TOPIC_OPTIONS: OptionTable<NonNullable<Parameters<ClusterBase['topic']>[1]>> = {
   mayCreate: 'truthy',
@@ -206,7 +216,7 @@ export class ClusterBase {
    */
   async metadata(query: MetadataQuery): Promise<MetadataResponse> {
     checkOptions('cluster.metadata', query, METADATA_OPTIONS);
-    const { topics, mayCreate = false } = query;
+    const { topics, mayCreate = false, withRights = false } = query;
     const failed = (mayCreate && topics && (await this.describedTopics?.create(topics))) || [];
     const response = await this.askAny(this.#metadataApi, {
       // The broker must not create a topic with its default settings that should have others.
@@ -214,7 +224,7 @@ export class ClusterBase {
         topics &&
         topics.flatMap((name) => (failed.some((topic) => topic.name === name) ? [] : { name })),
       allowAutoTopicCreation: mayCreate,
-      includeTopicAuthorizedOperations: false,
+      includeTopicAuthorizedOperations: withRights,
     });
     this.#brokers = new Map(
       response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),

@@ -18,6 +18,8 @@ export interface FoundOffset {
   /** -1 when no record is that recent. */
   readonly offset: number;
   readonly leaderEpoch: number;
+  /** Of the record that a search by time has found. */
+  readonly timestamp: number;
 }
 
 export interface EndOfEpoch {
@@ -57,9 +59,9 @@ export async function lookUpOffsets(
       timeoutMs: 0,
     });
     for (const { name, partitions } of topics)
-      for (const { partitionIndex, errorCode, offset, leaderEpoch } of partitions) {
+      for (const { partitionIndex, errorCode, offset, leaderEpoch, timestamp } of partitions) {
         checkPartition(cluster, errorCode, name, partitionIndex);
-        found.set(partitionKey(name, partitionIndex), { offset, leaderEpoch });
+        found.set(partitionKey(name, partitionIndex), { offset, leaderEpoch, timestamp });
       }
   });
   return found;

@@ -57,6 +57,8 @@ interface KnownPartition {
   readonly batchMax?: number;
   /** The server's time when the last batch was sent, if it is known. */
   readonly sentAtMs?: number;
+  /** No record below `endOffset` had a later timestamp. It is noted only if the user may not read the topic. */
+  readonly latestMs?: number;
 }
 
 interface KnownTopic {
@@ -91,6 +93,8 @@ export type JournalEvent =
       readonly isIdentityLost: boolean;
       /** The server's time when the batches were sent, if it is known. */
       readonly sentAtMs?: number;
+      /** As in `KnownPartition`, by `partitionKey`. */
+      readonly latestMs?: Readonly<Record<string, number>>;
     }
   | { readonly type: 'identity.taken'; readonly identity: SenderIdentity }
   /** The application has accepted that the server belongs to another cluster now. */
@@ -184,6 +188,7 @@ function settled(
     tooLarge,
     isIdentityLost,
     sentAtMs,
+    latestMs: latest = {},
   }: Extract<JournalEvent, { type: 'settled' }>,
 ): Ledger {
   const { plan } = ledger;
@@ -198,11 +203,13 @@ function settled(
     const batch = plan.batches.find((each) => each.topic === topic && each.partition === partition);
     const { batchMax, endOffset = 0 } = topics[topic]?.partitions[partition] ?? {};
     const grown = batchMax === undefined ? undefined : batchMax * 2;
+    const latestMs = latest[partitionKey(topic, partition)];
     topics = withPartition(topics, topic, partition, {
       nextSequence: ((batch?.baseSequence ?? 0) + locals.length) % SEQUENCES,
       endOffset: baseOffset < 0 ? endOffset : Math.max(endOffset, baseOffset + locals.length),
       ...(grown !== undefined && grown < KEPT_ENTRIES_MAX && { batchMax: grown }),
       ...(sentAtMs !== undefined && { sentAtMs }),
+      ...(latestMs !== undefined && { latestMs }),
     });
   }
   for (const { topic, partition, baseSequence, locals } of tooLarge) {

@@ -129,6 +129,7 @@ export class OutboxSender {
   #delivery: Delivery | undefined;
   /** What the server has lost since the current plan was made. The journal gets it together with the plan's results. */
   #losses: Loss[] = [];
+  #latestMs: Readonly<Record<string, number>> = {};
   #nextEntry: Promise<void> | undefined;
   #idleChecksLeft = IDLE_CHECKS_MAX;
   #trimmedTo = 0;
@@ -143,6 +144,7 @@ export class OutboxSender {
     this.#sentCheck = new SentCheck({
       clock: local.host.clock,
       log: this.#log,
+      isWriteOnly: (topic) => this.#upstream.isWriteOnly(topic),
       serverTimeMs: () => this.#serverClock.nowMs(),
       readOwn: async (locals) => (await this.#readThese(new Set(locals))).map((it) => it.record),
     });
@@ -290,6 +292,7 @@ export class OutboxSender {
       await delivery.attempt(isDoubted);
     }
     this.#sentCheck.answered();
+    this.#latestMs = await this.#sentCheck.latestTimes(delivery.results.sent);
     this.#planner.mustStartAtZero ||= delivery.isFirstSequenceRefused;
     if (delivery.results.isIdentityLost) this.#sentCheck.doubt();
   }
@@ -335,6 +338,7 @@ export class OutboxSender {
     // The step is repeated if only the trimming has failed.
     if (this.#delivery === undefined) return this.#trim();
     const { results, notices } = this.#delivery;
+    const latestMs = this.#latestMs;
     const refused = [...this.#ledger.plan!.refused, ...results.refused];
     if (refused.length > 0) {
       // Refused entries are stored before they leave the outbox. After a crash they are stored again with the same key.
@@ -351,7 +355,15 @@ export class OutboxSender {
       );
     }
     await this.#write(
-      [...this.#losses.map(({ event }) => event), { type: 'settled', ...results, refused }],
+      [
+        ...this.#losses.map(({ event }) => event),
+        {
+          type: 'settled',
+          ...results,
+          refused,
+          ...(Object.keys(latestMs).length > 0 && { latestMs }),
+        },
+      ],
       [...noticeOfLosses(this.#losses), ...notices],
     );
     this.#delivery = undefined;

@@ -17,13 +17,14 @@ import { describeRanges } from './notice.ts';
 import type { RecordRange, UndatedNotice } from './notice.ts';
 import { hasSameContent, isDistinctive, markOf } from './own-batch.ts';
 import { rangeOf, sentByPartition } from './sent-history.ts';
-import type { Sent } from './sent-history.ts';
+import type { Sent, SentBatch } from './sent-history.ts';
 import type { ServerLog } from './server-log.ts';
 import { Stopwatch } from './stopwatch.ts';
 
 export interface SentCheckOptions {
   readonly clock: Clock;
-  readonly log: Pick<ServerLog, 'read' | 'recordsOf'>;
+  readonly log: Pick<ServerLog, 'read' | 'recordsOf' | 'latestMs' | 'firstAfter'>;
+  readonly isWriteOnly: (topic: string) => boolean;
   /** The server's time, as far as it is known. */
   readonly serverTimeMs: () => Promise<number>;
   /** Reads records of the outbox by local offset. */
@@ -53,7 +54,7 @@ export class SentCheck {
   #checked = new Set<string>();
   /** Those of them that were checked since the last pause. */
   #fresh = new Set<string>();
-  /** Topics that the user may not read. Only their end offsets are compared. */
+  /** Topics that the user may not read. Only their end offsets and timestamps are compared. */
   #unreadable = new Set<string>();
   #sinceAnswer: Stopwatch | undefined;
 
@@ -104,6 +105,24 @@ export class SentCheck {
     return rangeOf(sentByPartition(ledger).get(keyOf(partition)) ?? []);
   }
 
+  /**
+   * For batches that the user may not read back, finds the highest timestamp of their partition, by `partitionKey`. If a later
+   * one ever turns up in front of a batch's end, the log was written anew from there. Never rejects.
+   */
+  async latestTimes(sent: readonly SentBatch[]): Promise<Record<string, number>> {
+    const { log, isWriteOnly } = this.#options;
+    const times: Record<string, number> = {};
+    const note = async (batch: SentBatch): Promise<void> => {
+      const latestMs = await log.latestMs(batch);
+      const end = batch.baseOffset + batch.locals.length;
+      if (latestMs >= 0 && (await log.firstAfter(batch, latestMs)) >= end)
+        times[keyOf(batch)] = latestMs;
+    };
+    const unread = sent.filter(({ topic }) => this.#unreadable.has(topic) || isWriteOnly(topic));
+    await Promise.allSettled(unread.filter(({ baseOffset }) => baseOffset >= 0).map(note));
+    return times;
+  }
+
   /** For partitions that cannot be checked. */
   skip(partitions: readonly TopicPartition[]): void {
     for (const partition of partitions) this.#checked.add(keyOf(partition));
@@ -123,7 +142,12 @@ export class SentCheck {
         const end = ends.get(key) ?? 0;
         const known = partitionOf(ledger, each.topic, each.partition);
         if (fresh.has(key) && end >= (known?.endOffset ?? 0)) return [];
-        const loss = await this.#lossOf(history.get(key) ?? [], end, known?.sentAtMs);
+        const { latestMs, sentAtMs } = known ?? {};
+        const newFrom =
+          latestMs === undefined || end === 0
+            ? end
+            : await this.#options.log.firstAfter(each, latestMs);
+        const loss = await this.#lossOf(history.get(key) ?? [], Math.min(end, newFrom), sentAtMs);
         if (loss !== undefined) return [loss];
         checked.add(key);
         fresh.add(key);

@@ -5,6 +5,7 @@ import { fetchApi } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { prepareCodec } from '../records/codecs.ts';
 import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
+import type { FoundOffset } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { BrokerError, check } from '../errors/errors.ts';
@@ -35,6 +36,8 @@ export interface FoundBatch {
 /** 'gone': the batch may have been deleted. 'unreadable': the user may write to the topic, but not read it. */
 export type SearchResult = FoundBatch | 'absent' | 'gone' | 'unreadable';
 
+/** Asks ListOffsets for the record with the highest timestamp (KIP-734). */
+const MAX_TIMESTAMP = -3;
 const SEARCH_BYTES_MAX = 256 * 1024;
 const DECOMPRESSED_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -48,6 +51,17 @@ export class ServerLog {
   /** The end of each partition, by `partitionKey`. */
   ends(partitions: readonly TopicPartition[]): Promise<ReadonlyMap<string, number>> {
     return this.#offsets(partitions, 'latest');
+  }
+
+  /** The highest timestamp in the partition, or -1. A server before Apache Kafka 3.0 names a lower one. */
+  async latestMs(place: TopicPartition): Promise<number> {
+    return (await this.#search(place, MAX_TIMESTAMP))?.timestamp ?? -1;
+  }
+
+  /** The offset of the first record with a later timestamp, or Infinity. It needs no right to read. */
+  async firstAfter(place: TopicPartition, timeMs: number): Promise<number> {
+    const offset = (await this.#search(place, timeMs + 1))?.offset ?? -1;
+    return offset < 0 ? Infinity : offset;
   }
 
   /**
@@ -145,6 +159,16 @@ export class ServerLog {
         hasSameContent(stored, records[stored.index]) &&
         hasSameTime(stored, records[stored.index]!),
     );
+  }
+
+  async #search(
+    { topic, partition }: TopicPartition,
+    timestamp: number,
+  ): Promise<FoundOffset | undefined> {
+    const [found] = (
+      await lookUpOffsets(this.#cluster, [{ topic, partition, timestamp }], false)
+    ).values();
+    return found;
   }
 
   async #offsets(

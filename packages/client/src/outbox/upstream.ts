@@ -60,6 +60,8 @@ const APPEARING: ReadonlySet<number> = new Set([
 ]);
 /** A topic usually takes less time. After that, the sender pauses before it tries again. */
 const CREATION_PAUSES_MS = [20, 40, 80, 160];
+/** The bit of the operation Read among a topic's authorized operations. */
+const READ = 1 << 3;
 /** How long the server may wait for its replicas, once it has the whole request. */
 const PRODUCE_TIMEOUT_MS = 30_000;
 const UNKNOWN_PRODUCER: ReadonlySet<number> = new Set([
@@ -86,9 +88,15 @@ const quorumApi = /*@__PURE__*/ api(describeQuorumRequest, describeQuorumRespons
 export class Upstream {
   readonly pace = new UploadPace();
   readonly #cluster: Cluster;
+  readonly #writeOnly = new Set<string>();
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
+  }
+
+  /** Whether the last survey has said that the user may not read the topic. */
+  isWriteOnly(topic: string): boolean {
+    return this.#writeOnly.has(topic);
   }
 
   /** With `mayCreate`, `survey` creates the topic with these settings. */
@@ -101,13 +109,17 @@ export class Upstream {
    * created.
    */
   async survey(topics: readonly string[], mayCreate: boolean): Promise<Survey> {
-    const ask = (): Promise<MetadataResponse> => this.#cluster.metadata({ topics, mayCreate });
+    const ask = (): Promise<MetadataResponse> =>
+      this.#cluster.metadata({ topics, mayCreate, withRights: true });
     let { clusterId, topics: found } = await ask();
     for (const pauseMs of mayCreate ? CREATION_PAUSES_MS : []) {
       if (!found.some(({ errorCode }) => APPEARING.has(errorCode))) break;
       await pause(this.#cluster.host, pauseMs);
       ({ clusterId, topics: found } = await ask());
     }
+    for (const { name, topicAuthorizedOperations: rights } of found)
+      if (rights > 0 && (rights & READ) === 0) this.#writeOnly.add(name ?? '');
+      else this.#writeOnly.delete(name ?? '');
     return {
       clusterId,
       topics: new Map(

@@ -1,0 +1,18 @@
+import { ErrorCode, type MetadataResponse } from '@odradek/protocol';
+
+const WRITE_AND_DESCRIBE = (1 << 4) | (1 << 8);
+
+/** Imitates a server at which the user may write to all topics, but read none. */
+export async function writeOnly(
+  api: string,
+  body: unknown,
+  pass: () => Promise<unknown>,
+): Promise<unknown> {
+  const partitions = [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
+  if (api === 'Fetch') return { errorCode: 0, responses: [{ partitions }] };
+  const { includeTopicAuthorizedOperations: isAsked } = body as Record<string, unknown>;
+  if (api !== 'Metadata' || isAsked !== true) return pass();
+  const answer = (await pass()) as MetadataResponse;
+  const rights = { topicAuthorizedOperations: WRITE_AND_DESCRIBE };
+  return { ...answer, topics: answer.topics.map((it) => ({ ...it, ...rights })) };
+}
