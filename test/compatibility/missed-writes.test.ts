@@ -5,9 +5,10 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { appOf } from './missed-writes/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
-it('the missed writes of 95d482fd are listed, and can only be discarded', async () => {
+// The handler's progress in the second has `sinceMs`.
+it.each(['95d482fd', 'f5ad1543'])('a handler of %s goes on, and lists its missed writes', async (commit) => {
   await using folder = await temporaryFolder();
-  await unpack(await storedData<StoredFiles>('missed-writes-95d482fd'), folder.path);
+  await unpack(await storedData<StoredFiles>(`missed-writes-${commit}`), folder.path);
   const handled: unknown[] = [];
   const app = appOf(({ value }) => void handled.push(value));
   await using broker = await startBroker({ app, port: 0, dataDir: folder.path });
