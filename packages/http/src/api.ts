@@ -8,6 +8,8 @@ export interface HttpHandlerOptions {
   readonly path: string;
   /** Undefined if the configuration has no keys for tokens. */
   readonly verify: VerifyToken | undefined;
+  /** Tells a server to which a page is relayed whose keys `verify` has. */
+  readonly entrance?: string | undefined;
   /** The names under which pages without TLS count as the server's own. */
   readonly allowedHosts: readonly string[];
   /** The most bytes of requests and responses that the handler keeps in memory. Half as many may wait for pages. */

@@ -42,7 +42,7 @@ export function createHttpHandler(
   options: HttpHandlerOptions,
   streams: Streams = createStreams(options, `${baseOf(options.path)}/streams/`),
 ): HttpHandler {
-  const { server, verify, clock, logger } = options;
+  const { server, verify, entrance, clock, logger } = options;
   const { app } = server;
   const base = baseOf(options.path);
   const files = server.files && new FileRoutes(server.files, clock);
@@ -52,7 +52,7 @@ export function createHttpHandler(
   const onInvalidToken = (reason: string): void => logRefusal(`a token is invalid: ${reason}`);
   const front: Front = {
     clock,
-    identification: { app, verify, onInvalidToken },
+    identification: { app, verify, entrance, onInvalidToken },
     logRefusal,
     budget: new Budget(options.bufferBytes),
     accounts: new Map(),

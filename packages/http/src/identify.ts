@@ -16,6 +16,8 @@ const REASON_CHARACTERS_MAX = 300;
 export interface Identification {
   readonly app: App;
   readonly verify: VerifyToken | undefined;
+  /** Tells a server to which the page is relayed whose keys `verify` has. */
+  readonly entrance?: string | undefined;
   readonly onInvalidToken: (reason: string) => void;
 }
 
@@ -52,8 +54,14 @@ export function verifierOf(
 }
 
 /** The address and the headers as one text, which needs a fraction of the memory of a `Request`. */
-export const packRequest = ({ url, headers }: RequestHead): string =>
-  JSON.stringify([url, [...headers].filter(([name]) => !OF_TRANSPORT.test(name))]);
+export function packRequest({ url, headers }: RequestHead, entrance?: string): string {
+  const head = [url, [...headers].filter(([name]) => !OF_TRANSPORT.test(name))];
+  return JSON.stringify(entrance === undefined ? head : [...head, entrance]);
+}
+
+/** Takes a result of `packRequest`. Earlier releases name no entrance. */
+export const entranceOf = (packed: string): string | undefined =>
+  (JSON.parse(packed) as [unknown, unknown, string?])[2];
 
 type Found = MaybePromise<Identity | undefined>;
 type Claims = Readonly<Record<string, unknown>>;

@@ -106,7 +106,7 @@ export class HttpPages {
     if (this.count >= waitingMax)
       throw unavailable(`${waitingMax} connections are open, which is the limit`);
     const secret = this.#prefix + bytesToBase64(this.#random.bytes(SECRET_BYTES));
-    const request = packRequest(call);
+    const request = packRequest(call, identification.entrance);
     const identify = identifyBy(request, identification);
     const page = this.#add(secret, call.address ?? 'unknown');
     this.#server.accept(page.link, this.#admitting(page, identify), request);

@@ -6,6 +6,7 @@ import { whenKnown } from '@odradek/client/maybe-promise';
 import {
   createHttpHandler,
   createRefusalLog,
+  entranceOf,
   identifyBy,
   identifyPacked,
   packRequest,
@@ -29,6 +30,8 @@ const BUFFER_BYTES = 256 * 1024 * 1024;
 export interface PageSocketsOptions {
   readonly app: App;
   readonly config: BrokerConfig;
+  /** The name of the listener whose settings `config` has. It is empty for `attach` and `fetch`. */
+  readonly entrance: string;
   /** The names under which pages without TLS count as the server's own. */
   readonly allowedHosts: readonly string[];
   /** Undefined while the server starts or stops. */
@@ -38,7 +41,7 @@ export interface PageSocketsOptions {
 }
 
 export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions {
-  const { app, config, server, clock, logger } = options;
+  const { app, config, entrance, server, clock, logger } = options;
   const strangers = new Strangers(clock);
   const logRefusal = createRefusalLog(logger, clock);
   const identification = {
@@ -75,38 +78,44 @@ export function acceptingPages(options: PageSocketsOptions): PageAcceptorOptions
       if (running === undefined) return connection.destroy();
       strangers.add(request.socket);
       socketsOfStrangers.set(connection, request.socket);
-      running.accept(connection, identify, packRequest(headOf(request)), endOfTurn);
+      running.accept(connection, identify, packRequest(headOf(request), entrance), endOfTurn);
     },
     onRejected: (remoteAddress, reason) =>
       logRefusal(`a page's WebSocket was refused: ${reason}`, { remoteAddress }),
   };
 }
 
-/** For the pages that other servers relay. */
-export function identifyingRelayed({
-  app,
-  config,
-  clock,
-  logger,
-}: PageSocketsOptions): (request: string) => Identify {
+/**
+ * For the pages that other servers relay. It verifies a token with the keys of the entrance through which its page has come,
+ * or of the first if this server lacks that one.
+ */
+export function identifyingRelayed(
+  entrances: readonly PageSocketsOptions[],
+): (request: string) => Identify {
+  const { app, clock, logger } = entrances[0]!;
   const logRefusal = createRefusalLog(logger, clock);
-  const identification = {
-    app,
+  const onInvalidToken = (reason: string): void =>
+    logRefusal(`a relayed page's token is invalid: ${reason}`);
+  const all = entrances.map(({ config, entrance }) => ({
+    ...{ app, entrance, onInvalidToken },
     verify: verifierOf(config, logger, { readFile: readKeyFile }),
-    onInvalidToken: (reason: string) => logRefusal(`a relayed page's token is invalid: ${reason}`),
+  }));
+  return (request) => {
+    const name = entranceOf(request);
+    return identifyBy(request, all.find(({ entrance }) => entrance === name) ?? all[0]!);
   };
-  return (request) => identifyBy(request, identification);
 }
 
 export const httpHandlerAt = (
   path: string,
   server: RoomServer,
-  { config, allowedHosts, clock, logger }: PageSocketsOptions,
+  { config, entrance, allowedHosts, clock, logger }: PageSocketsOptions,
 ): HttpHandler =>
   createHttpHandler({
     server,
     path,
     verify: verifierOf(config, logger, { readFile: readKeyFile }),
+    entrance,
     allowedHosts,
     bufferBytes: BUFFER_BYTES,
     maxConnections: config['max.connections'],

@@ -297,10 +297,10 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
       this.#server ? this.#server.acceptPeer(connection) : connection.destroy(),
     );
     if (this.#peerPort === undefined) return undefined;
-    const forPages =
-      server &&
-      entrancesOf({ ...parsed, hasApp: true }, server).find(({ name }) => name === 'rooms');
-    const identify = identifyingRelayed(this.#optionsOf(forPages && { config: forPages.listener }));
+    const ofListeners = (server ? entrancesOf({ ...parsed, hasApp: true }, server) : [])
+      .filter(({ name }) => name === 'rooms')
+      .map(({ listener }) => this.#optionsOf({ config: listener }));
+    const identify = identifyingRelayed([...ofListeners, this.#optionsOf()]);
     return sharingWith({
       ...this.#peerPort.options,
       identify: (request) => identifyLocalUser(request) ?? identify(request),
@@ -315,6 +315,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
     return {
       ...this.#options,
       config,
+      entrance: listener?.config.name ?? '',
       allowedHosts: [hostname(), ...config['odradek.http.allowed.hosts']],
       server: () => (this.#closing === undefined ? this.#server : undefined),
       clock: this.#clock,
