@@ -88,6 +88,20 @@ describe('the handle of a page', () => {
     expect((await counter.load()).context.count).toBe(12);
   });
 
+  it.each([false, true])(
+    'does not know the fate of an `ask` after a removal (created again: %s)',
+    async (isCreated) => {
+      const { bus, ann, run, counter } = await start();
+      const fate = counter.ask({ type: 'throw' }).catch(({ name }: Error) => name);
+      await ann.flush();
+      for (const type of isCreated ? ['odradek.remove', 'add'] : ['odradek.remove'])
+        await bus.send(counters.topics.events, { key: 'counter/ann', value: { type } });
+      await run();
+      // The host may store the failure before it takes the removal.
+      expect(['OutcomeUnknown', 'EventSetAside']).toContain(await fate);
+    },
+  );
+
   it('cannot send a reference to a file', async () => {
     const app = defineApp({
       ...options,

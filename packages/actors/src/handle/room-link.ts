@@ -9,7 +9,7 @@ import { ActorError, EventSetAside } from '../errors.ts';
 import type { Durable } from '../kind.ts';
 import { headersOf, type COMMANDS } from '../records/events.ts';
 import { isPlainJson } from '../records/json.ts';
-import type { StoredActor } from '../records/stored-actor.ts';
+import { RECENT_MAX, type StoredActor } from '../records/stored-actor.ts';
 import { versionOf } from '../step/restore.ts';
 import type { AskOptions, SendOptions } from './api.ts';
 import { ASK_TIMEOUT_MS, type Link, type View } from './link.ts';
@@ -62,6 +62,11 @@ export class RoomLink implements Link {
         throw new EventSetAside(`${subject} was set aside: the host has reported why`);
       if (step === undefined && setAside > offset)
         throw new OutcomeUnknown(`${subject} was taken, but may have been set aside`);
+      // An actor with the same id whose whole history begins behind the event is a new one.
+      if (recent.length < RECENT_MAX && recent.every((it) => (it.offset ?? Infinity) > offset))
+        throw new OutcomeUnknown(
+          `${subject} was taken or set aside, and then the actor was removed`,
+        );
       return this.view.record;
     });
   }

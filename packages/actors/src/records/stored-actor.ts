@@ -10,6 +10,9 @@ export const DUE_HEADER = 'odradek.due';
 /** The revision of a record that removes an actor. */
 export const REVISION_HEADER = 'odradek.revision';
 
+/** How many of its last steps an actor lists. */
+export const RECENT_MAX = 8;
+
 export interface SavedChild {
   readonly snapshot: unknown;
   readonly src: string;

@@ -5,12 +5,11 @@ import { ActorError } from '../errors.ts';
 import type { Creation } from '../records/address.ts';
 import { RECORD_BYTES_MAX, RECORD_LIMIT_NAME } from '../records/events.ts';
 import type { MachineState, RecentEvent, StoredActor } from '../records/stored-actor.ts';
-import type { WaitingEvent } from '../records/stored-actor.ts';
+import { RECENT_MAX, type WaitingEvent } from '../records/stored-actor.ts';
 import { FINISHED_CHILDREN_MAX } from './family.ts';
 import { LiveActor, type Surroundings } from './live-actor.ts';
 import { revivedState, versionOf } from './restore.ts';
 
-const RECENT_MAX = 8;
 const NO_STATE = 'null';
 const REASON_CHARACTERS_MAX = 500;
 
