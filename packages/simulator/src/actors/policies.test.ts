@@ -397,7 +397,7 @@ describe('a running timer', () => {
       initial: Object.keys(states)[0],
       states: { ...states, over: {} },
       ...more,
-    } as never);
+    } as never) as never;
 
   /** The deployment comes in the actor's third minute. */
   async function deploy(from: object, to: AnyStateMachine, migrate: (it: never) => object) {
