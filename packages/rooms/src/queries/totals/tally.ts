@@ -1,5 +1,5 @@
 /** Keeps the counts and sums of rows by group. Servers and pages use the same code. */
-import type { Valued } from '@odradek/client/versions';
+import { versionOf, type Valued } from '@odradek/client/versions';
 import { jsonOf, partOf } from '../index-key.ts';
 import { valuesAt } from '../paths.ts';
 import { outputOf, type RowsDescription } from '../row-keys.ts';
@@ -62,8 +62,9 @@ export class Tally {
       .map(([, { value, count, sums }]) => [value, count, ...sums.map(roundedOf)]));
   }
 
-  /** Takes the row as its reader sees it, so a hidden field counts as missing. */
+  /** Takes the row as its reader sees it, so a hidden field counts as missing. A row of a later version is left out. */
   add(row: Valued, sign: 1 | -1): void {
+    if (versionOf(row) > (this.#table.version ?? 1)) return;
     const { by, sums } = this.#grouping;
     const fields = by === undefined ? sums : [by, ...sums];
     const output = outputOf(this.#table, fields, jsonOf(this.#table, row) ?? {}, row);
