@@ -2,10 +2,10 @@
 import type { Valued } from '@odradek/client/versions';
 import { describeExcess } from '@odradek/ports/errors';
 import { RoomError } from '../client/errors.ts';
-import type { AnyTopic, Holdings } from '../client/front/messages.ts';
+import { isNewer, type AnyTopic, type Holdings } from '../client/front/messages.ts';
 import type { Below } from '../client/store/overlay.ts';
 import { selectedOf } from '../queries/selected-rows.ts';
-import { QUERY_ROWS_MAX, selectionOf, type Selection } from '../queries/selection.ts';
+import { QUERY_ROWS_MAX, needsValues, selectionOf, type Selection } from '../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../queries/tables.ts';
 import type { StoredRows } from './table-draft.ts';
 
@@ -32,11 +32,12 @@ export function knownRows(
   ): Map<string, Valued> {
     const { table, limit } = selection;
     const keys = [...new Set(below.ids())].filter((key) => !skipped?.has(key));
-    const rows = selectedOf(
-      described(table),
-      selection,
-      keys.map((key) => [key, below.get(key)]),
-    );
+    const all = keys.map((key) => [key, below.get(key)] as const);
+    const isUnreadable = ([key, row]: (typeof all)[number]): boolean =>
+      !!row && tableOfKey(key) === table && isNewer(described(table), row);
+    if (needsValues(selection) && all.some(isUnreadable))
+      throw new RowsLacking(`this page cannot read the newer rows of ${described(table).name}`);
+    const rows = selectedOf(described(table), selection, all);
     need(selection, rows[limit - 1]?.[2]);
     if (limit && rows.length > QUERY_ROWS_MAX)
       throw new RoomError({

@@ -1,8 +1,8 @@
 /** What a store shows of preloaded records before it has a room. A render on a server cannot wait, so nothing here does. */
 import { topic as describeTopic } from '@odradek/client/topic';
 import { lifted, withVersion } from '@odradek/client/versions';
-import type { Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
-import type { AnyTopic } from '../client/front/messages.ts';
+import type { Loading, Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
+import { isNewer, type AnyTopic } from '../client/front/messages.ts';
 import { keyInTable } from '../queries/tables.ts';
 import { sharedIdOf } from '../records/changes.ts';
 import { withoutHidden } from '../records/hidden-fields.ts';
@@ -16,7 +16,11 @@ export interface Beginning {
   readonly completeAtMs: number | undefined;
 }
 
-const READY = { isReady: true, error: undefined };
+const loadingOf = (topic: AnyTopic, { records, completeAtMs }: Beginning): Loading => ({
+  isReady: true,
+  error: undefined,
+  completeAtMs: records.some((it) => isNewer(topic, it)) ? undefined : completeAtMs,
+});
 
 export const topicOf = (of: Readable<unknown>): AnyTopic =>
   (typeof of === 'string' ? describeTopic(of, { tombstones: true }) : of) as AnyTopic;
@@ -26,29 +30,30 @@ export const isOf = (preloaded: Preloaded, kind: Preloaded['kind'], topic: AnyTo
   preloaded.kind === kind &&
   unescaped(preloaded.topic) === (topic.followedAs ?? topic.name);
 
-export const beginningOf = ({ records, hasOlder, atMs }: Preloaded, last: number): Beginning => ({
+export const beginningOf = ({ records, hasOlder, hasGaps, atMs }: Preloaded, last: number): Beginning => ({
   records: records.slice(-last).map(unpacked),
   hasOlder: hasOlder || records.length > last,
-  completeAtMs: atMs,
+  completeAtMs: hasGaps ? undefined : atMs,
 });
 
 /** Undefined if the topic's schema is asynchronous. */
 export function firstTimeline<V>(
   topic: AnyTopic,
-  { records, hasOlder, completeAtMs }: Beginning,
+  beginning: Beginning,
 ): TimelineSnapshot<V> | undefined {
+  const { records, hasOlder } = beginning;
   const messages = messagesOf<V>(topic, records, sharedIdOf);
-  return messages && { ...READY, completeAtMs, messages, hasOlder };
+  return messages && { ...loadingOf(topic, beginning), messages, hasOlder };
 }
 
 /** Undefined if the topic's schema is asynchronous. */
 export function firstRows<V>(
   topic: AnyTopic,
-  { records, completeAtMs }: Beginning,
+  beginning: Beginning,
 ): RowsSnapshot<V> | undefined {
-  const keyed = records.flatMap((it) => (it.key ? { ...it, key: keyInTable(it.key) } : []));
+  const keyed = beginning.records.flatMap((it) => (it.key ? { ...it, key: keyInTable(it.key) } : []));
   const rows = messagesOf<V>(topic, keyed, ({ key }) => key!);
-  return rows && { ...READY, completeAtMs, rows: new Map(rows.map((row) => [row.id, row])) };
+  return rows && { ...loadingOf(topic, beginning), rows: new Map(rows.map((row) => [row.id, row])) };
 }
 
 function messagesOf<V>(

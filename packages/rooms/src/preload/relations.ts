@@ -1,6 +1,7 @@
 /** The related rows of a preloaded answer. */
 import { serdes } from '@odradek/client/serdes';
 import type { RoomMessage } from '../client/api.ts';
+import { isNewer } from '../client/front/messages.ts';
 import type { QuerySnapshot } from '../client/front/queries/api.ts';
 import { withRelated, type Plan } from '../queries/relations/plan.ts';
 import {
@@ -80,6 +81,7 @@ export function preloadedRelations(
         .slice(from, to)
         .flatMap(([, row, place]) => (isWithin(ranges, place) ? (row as PreloadedRecord) : []));
       if (step.isDescending) records.reverse();
+      isComplete &&= !records.some((it) => isNewer(relation.of, it));
       const found = firstRows<V>(relation.of, { records, hasOlder: false, completeAtMs: 0 });
       isDecoding ||= found === undefined;
       return [...(found?.rows.values() ?? [])];

@@ -56,7 +56,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   #lacksRow = false;
   /** The offset of the latest stored row that the server has yet to confirm. Another copy may have brought it. */
   #newestOffset = -1;
-  /** Set while it shows rows that the room may never have had together. The app then gets the second in place of the first. */
+  /** Set while it shows rows that the room may never have had together, or cannot read one. The app then gets the second in place of the first. */
   #torn: readonly [ofCopy: Loading, forApp: Loading] | undefined;
   /** The first write that it has seen before its acceptance, and whether it has left out an earlier one. */
   #firstPending = Infinity;
@@ -145,11 +145,15 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     return this.reportIfNewer(record) && !mayHidePartOf(record, known);
   }
 
+  isNewer(record: CopiedRecord): boolean {
+    const topic = this.tableOf(record.key!);
+    return !!topic && isNewer(topic, record);
+  }
+
   /** Returns whether the record is of a newer version than this page knows. */
   protected reportIfNewer(record: CopiedRecord): boolean {
-    const topic = this.tableOf(record.key!);
-    const isUnknown = !!topic && isNewer(topic, record);
-    if (isUnknown) skip(this.room, topic, record);
+    const isUnknown = this.isNewer(record);
+    if (isUnknown) skip(this.room, this.tableOf(record.key!)!, record);
     return isUnknown;
   }
 
@@ -321,7 +325,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
       // Before the rows are there, a function may well miss one.
       if (isReady) this.#predictor?.reportFailures(this.store.layers);
       const before = this.#torn;
-      if (!isTorn) this.#torn = undefined;
+      if (!isTorn && this.store.newer.size === 0) this.#torn = undefined;
       else if (before?.[0] !== loading)
         this.#torn = [loading, { ...loading, completeAtMs: undefined }];
       return this.#torn !== before;

@@ -1,9 +1,10 @@
 import { ClientClosed, ConnectionLost } from '@odradek/client/client-errors';
 import type { Timeline, TimelineSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
+import type { CopiedRecord } from '../storage/format.ts';
 import { EventView } from './event-view.ts';
 import type { RoomContext } from './lazy-store.ts';
-import { eventIdOf } from './messages.ts';
+import { eventIdOf, isNewer } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import { Waiting } from './waiting.ts';
 
@@ -25,6 +26,8 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   #hasOlder = false;
   #answer: Pick<CopyUpdate, 'count' | 'fill'> | undefined;
   #showsOlder = false;
+  /** Whether it leaves out events of a later version. */
+  #lacksNewer = false;
 
   constructor(room: RoomContext, topic: AnyTopic, last: number, keep: number) {
     super(room, topic);
@@ -54,9 +57,14 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     }
   };
 
+  isNewer(record: CopiedRecord): boolean {
+    return isNewer(this.topic, record);
+  }
+
   protected compose(): TimelineSnapshot<V> {
     const messages = this.content((table) => table.messages.scan());
-    return { hasOlder: this.#showsOlder, messages, ...this.shown.loading };
+    const lacking = this.#lacksNewer && { completeAtMs: undefined };
+    return { hasOlder: this.#showsOlder, messages, ...this.shown.loading, ...lacking };
   }
 
   protected want(): Want<'events'> {
@@ -82,7 +90,9 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   protected prepare(): () => boolean {
     const hasOlder = this.#hasOlder;
     return () => {
-      const hasChanged = hasOlder !== this.#showsOlder;
+      const lacksNewer = this.store.newer.size > 0;
+      const hasChanged = hasOlder !== this.#showsOlder || lacksNewer !== this.#lacksNewer;
+      this.#lacksNewer = lacksNewer;
       this.#showsOlder = hasOlder;
       return hasChanged;
     };
@@ -91,6 +101,7 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   protected clear(): void {
     [this.#ids, this.#hasOlder, this.#showsOlder] = [[], false, false];
     [this.#count, this.#answer] = [this.#last, undefined];
+    this.#lacksNewer = false;
     this.#loads.check();
   }
 

@@ -16,6 +16,8 @@ export interface RecordKind<V> {
   run(layer: Layer, below: Below): MaybePromise<Records>;
   /** Whether `run` gives the same for both. */
   isSameInput(one: CopiedRecord | undefined, other: CopiedRecord | undefined): boolean;
+  /** Whether the record has a later version than this page, which therefore cannot read it. */
+  isNewer?(record: CopiedRecord): boolean;
   /** Whether a record is ignored in favour of the one that it would replace. */
   ignores?(record: CopiedRecord, known: CopiedRecord): boolean;
   placeOf(record: CopiedRecord, before: Entry<V> | undefined): number;
@@ -39,6 +41,8 @@ export class RecordStore<V> {
   readonly #overlay = new Overlay(this.#table);
   /** The writes that were unconfirmed at the last `advance`. */
   readonly layers = this.#overlay.layers;
+  /** The ids of the confirmed records of a later version, including those that are ignored. */
+  readonly newer = new Set<string>();
   #arrived: (readonly [id: string, record: CopiedRecord | undefined])[] = [];
   #isReplaced = false;
   #writes: Writes | undefined;
@@ -90,6 +94,8 @@ export class RecordStore<V> {
     }
     for (const [id, record] of arrived) {
       const known = overlay.confirmed(id);
+      if (record && this.#kind.isNewer?.(record)) this.newer.add(id);
+      else this.newer.delete(id);
       if (!isSameRecord(known, record) && !(known && record && this.#kind.ignores?.(record, known)))
         overlay.confirm(id, record);
     }

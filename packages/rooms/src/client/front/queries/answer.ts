@@ -1,4 +1,5 @@
 import type { Selection } from '../../../queries/selection.ts';
+import { tableOfKey } from '../../../queries/tables.ts';
 import {
   SUMMARY_KEY,
   chainIn,
@@ -11,7 +12,7 @@ import type { CopiedRecord } from '../../storage/format.ts';
 import { isClearlyBefore, type Reached } from '../../undone.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { NOT_READY, loadingAfter } from '../loading.ts';
-import type { AnyTopic } from '../messages.ts';
+import { isNewer, type AnyTopic } from '../messages.ts';
 import { NO_MARKS } from '../view.ts';
 import type { Wanted } from '../wants.ts';
 import type { Accepted, Known, KnownLinks } from './coverage.ts';
@@ -65,6 +66,9 @@ export class Answer {
   /** The store of a relation sets it. */
   readLinks: ((links: NonNullable<Summary['links']>) => KnownLinks) | undefined;
   readonly #room: RoomContext;
+  readonly #topic: AnyTopic;
+  /** The keys of its rows that have a later version than this page. */
+  readonly #newer = new Set<string>();
   readonly #wanted: Wanted;
   readonly #floors: Floors;
   /** Set while stored rows that have arrived are being checked. The verdict waits for the render that takes them. */
@@ -102,6 +106,7 @@ export class Answer {
   ) {
     this.#floors = floors;
     this.#room = room;
+    this.#topic = topic;
     this.#seed = seed;
     const lane = { room: room.name, topic: topic.name };
     this.known = { selection, loading: NOT_READY, span: [-1, -1] };
@@ -264,6 +269,7 @@ export class Answer {
         for (const key of rows.keys()) changed.add(key);
         if (change.lastOffset < 0) for (const row of rows.values()) takenBack.push(row);
         rows.clear();
+        this.#newer.clear();
       }
       for (const row of change?.records ?? []) {
         changed.add(row.key!);
@@ -293,6 +299,7 @@ export class Answer {
         last,
         related: links && this.readLinks?.(links),
         lacksRow,
+        hasNewer: this.#newer.size > 0,
         selection: this.known.selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };
@@ -352,5 +359,9 @@ export class Answer {
   #set(key: string, row: CopiedRecord | undefined): void {
     if (row?.value) this.rows.set(key, row);
     else this.rows.delete(key);
+    const name = tableOfKey(key);
+    const table = name ? this.#topic.tables?.get(name) : this.#topic;
+    if (row && table && isNewer(table, row)) this.#newer.add(key);
+    else this.#newer.delete(key);
   }
 }

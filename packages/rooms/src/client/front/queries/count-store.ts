@@ -1,4 +1,4 @@
-import { isWithin, selectionOf } from '../../../queries/selection.ts';
+import { isWithin, needsValues, selectionOf } from '../../../queries/selection.ts';
 import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
 import type { Loading } from '../../api.ts';
 import type { CountSnapshot } from './api.ts';
@@ -24,6 +24,10 @@ export abstract class CountingStore<Snapshot extends Loading> extends SelectionS
     for (const [key, [now, confirmed]] of index.pending) {
       count += +isWithin(ranges, now) - +isWithin(ranges, confirmed);
       if (!isCertain || tableOfKey(key) !== selection.table) continue;
+      if (held.store.newer.has(key) && needsValues(selection)) {
+        isCertain = false;
+        continue;
+      }
       const row = held.store.confirmed(key);
       if (row) span = commonSpan(span, held.answers.spanOf(row));
       isCertain = row

@@ -2,7 +2,7 @@
 import { ABOVE } from '../../../queries/index-key.ts';
 import { includesIndex } from '../../../queries/overlap.ts';
 import { commonRanges } from '../../../queries/ranges.ts';
-import type { IndexRange, Selection } from '../../../queries/selection.ts';
+import { needsValues, type IndexRange, type Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
 import type { Entry } from '../../store/table.ts';
@@ -36,6 +36,8 @@ export interface Known extends Omit<Summary, 'links'> {
   readonly isLate?: boolean;
   /** A later answer says that one of its rows has changed, but not how. */
   readonly lacksRow?: boolean | undefined;
+  /** One of its rows has a later version than this page, which knows only the key of it. */
+  readonly hasNewer?: boolean;
   /** This page's schema puts one of its rows outside of it, so the server has another schema. It proves nothing then. */
   readonly isForeign?: boolean | undefined;
   /** Of a relation that a store of this tab follows. */
@@ -85,7 +87,7 @@ export function coveredPartOf(answers: Iterable<Known>, selection: Selection): I
   const held: IndexRange[] = [];
   for (const answer of Array.from(answers, asRanges)) {
     const { table, fields, filter } = answer.selection;
-    const isWhole = !answer.lacksRow && !answer.hasLater;
+    const isWhole = !answer.lacksRow && !answer.hasLater && !(answer.hasNewer && needsValues(selection));
     const ranges = table === selection.table && isWhole ? coveredBy(answer) : [];
     const isAll = fields.length === 0 && !filter && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
     if (isAll || includesIndex(answer.selection, selection)) held.push(...ranges);

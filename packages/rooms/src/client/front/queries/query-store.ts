@@ -1,7 +1,6 @@
 import { QUERY_ROWS_MAX, isWithin, type Selection } from '../../../queries/selection.ts';
 import { chainIn } from '../../../queries/virtual-topic.ts';
 import type { Loading } from '../../api.ts';
-import { isNewer } from '../messages.ts';
 import type { Query, QuerySnapshot } from './api.ts';
 import { covers, rangesUpTo, type Known } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
@@ -58,7 +57,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
     this.reached = reached;
     const isShort =
       own?.last !== undefined &&
-      !covers([{ ...own, hasLater: false, lacksRow: false }], selection, reached);
+      !covers([{ ...own, hasLater: false, lacksRow: false, hasNewer: false }], selection, reached);
     if (isShort && held.store.layers.size > 0 && this.room.status().connection === 'offline')
       this.searchBehindWindow();
     const isSame =
@@ -75,7 +74,7 @@ export class QueryStore<V> extends SelectionStore<V, QuerySnapshot<V>> implement
           (!own.hasLater || this.isSearched) &&
           covers([{ ...own, hasLater: false }], selection, reached)
         : this.isCovered(since, reached);
-    const lacksNewer = found.some(([, row]) => isNewer(this.table, row));
+    const lacksNewer = found.some(([, row]) => held.store.newer.has(row.key!));
     return (
       rows && { rows: isSame ? shown.rows : rows, hasMore, isComplete: isComplete && !lacksNewer }
     );

@@ -12,7 +12,7 @@ import type { Known, Span } from './coverage.ts';
 import { SelectionStore } from './selection-store.ts';
 
 interface Shown<V> extends RowsSnapshot<V> {
-  /** Whether the room may never have had these rows together. The app then gets no `completeAtMs`. */
+  /** Whether the room may never have had these rows together, or the page cannot read one. The app then gets no `completeAtMs`. */
   readonly isTorn?: boolean;
 }
 
@@ -76,7 +76,7 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
     const hasChanged = rows.changedSince(before).length > 0;
     return {
       rows: hasChanged ? (lazyRowsOf(rows) as RowsSnapshot<V>['rows']) : this.shown.rows,
-      isTorn: differs || !!own?.lacksRow,
+      isTorn: differs || !!(own?.lacksRow || own?.hasNewer),
     };
   }
 

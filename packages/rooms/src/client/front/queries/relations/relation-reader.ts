@@ -35,6 +35,7 @@ export function knowsPendingRows(
 ): boolean {
   return [...held.indexOf(relation.of, step).pending.keys()].every((key) => {
     if (tableOfKey(key) !== step.table) return true;
+    if (held.store.newer.has(key)) return false;
     const row = held.store.confirmed(key);
     if (row) return includesMoment(held.answers.spanOf(row), moment);
     return covers(usable, selectionOf(relation.of, { key: keyInTable(key) }));
@@ -138,7 +139,7 @@ export class RelationReader {
 
   /** Whether what it has found is all that there was at a moment. `usable` are the answers that were right then. */
   isCompleteAt(moment: number, usable: readonly Known[]): boolean {
-    const isWhole = (it: Known): boolean => !it.lacksRow && !it.hasLater && !it.isForeign;
+    const isWhole = (it: Known): boolean => !it.lacksRow && !it.hasLater && !it.isForeign && !it.hasNewer;
     const isRight = ({ span, isLate, lacksRow }: Known): boolean =>
       includesMoment(span, moment) && !isLate && !lacksRow;
     // In `usable`, a search may have made up for `hasLater`.
@@ -148,9 +149,10 @@ export class RelationReader {
     const doubted = [...this.#covering].every(holds) ? [] : this.#answered;
     const needed = [...this.#unanswered, ...doubted].flatMap((it) => it.needed);
     const all = { ...this.#branch.step, ranges: ALL_KEYS };
-    const { newer } = this.#index!;
+    const { newer } = this.#held.store;
     const hasNewer = ({ rows }: Group): boolean => rows.some(({ key }) => newer.has(key!));
-    if (newer.size > 0 && (needed.length > 0 || this.#answered.some(hasNewer))) return false;
+    if (this.#index!.newer.size > 0 && needed.length > 0) return false;
+    if (newer.size > 0 && [...this.#answered, ...this.#unanswered].some(hasNewer)) return false;
     return (
       (needed.length === 0 || areCovered(coveredPartOf(usable, all), needed)) &&
       [...this.#counted].every(isRight) &&

@@ -99,7 +99,8 @@ export class SievedStore<V> extends RelatedStore<V> {
     this.#judged = judged;
     if (served || !this.beginning) this.#shownKeys = new Set(found.map(({ key }) => key));
     const rows = this.messagesOf(found)?.filter((it) => it !== undefined);
-    return rows && { rows, hasMore, isComplete: true };
+    const lacksNewer = served?.hasNewer || judged.some(({ row }) => held.store.newer.has(row.key!));
+    return rows && { rows, hasMore, isComplete: !lacksNewer };
   }
 
   protected override hasOwnRows(

@@ -178,11 +178,12 @@ export class Level implements ChainLevel {
 
   #add(link: string): Group {
     const host = this.#host;
-    const { partition, room } = host.outlet;
+    const { partition, room, onNewerRow } = host.outlet;
     const selection = this.#isFirst ? this.step : selectionOfLink(this.step, link);
     const outlet: Outlet = {
       partition,
       room,
+      onNewerRow,
       wishes: {},
       isViewed: this.#isViewed,
       isPlain: false,

@@ -1,0 +1,349 @@
+/** Each reader must be right, or say that it is not, if the page or the server cannot read a row of a newer version. */
+import { defineApp } from '@odradek/rooms/app';
+import type { Room } from '@odradek/rooms/client';
+import {
+  childCount,
+  childOf,
+  children,
+  count,
+  hasChild,
+  hasParent,
+  mutation,
+  parent,
+  preloadedQuery,
+  preloadedRows,
+  preloadedTimeline,
+  query,
+  table,
+  topic,
+  totals,
+  words,
+} from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+
+type Item = { n: number; text: string; of?: string };
+
+const yes = (): boolean => true;
+
+function releaseOf(version: number, hasView: boolean) {
+  const versions = version > 1 && { version, migrate: { 2: {} } };
+  const options = { partitions: 1, ...versions };
+  const tasks = topic<Item>('tasks', {
+    keep: 'latest',
+    indexes: { byN: ['n'], byText: [words('text')] },
+    ...options,
+  });
+  const notes = table<Item>(tasks, 'notes', { indexes: { byTask: ['of'] }, ...versions });
+  const audit = table<Item>(tasks, 'audit', { events: true, ...versions });
+  const plain = topic<Item>('plain', { keep: 'latest', ...options });
+  const feed = topic<Item>('feed', { keep: 'forever', ...options });
+  const countLarge = mutation('countLarge', {
+    topic: plain,
+    run: (tx) => tx.count({ filter: { n: { gt: 1 } } }),
+  });
+  const view = hasView ? { tasks: yes, notes: childOf(tasks, 'of'), audit: yes, plain: yes } : {};
+  const app = defineApp({
+    topics: { tasks, notes, audit, plain, feed },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      'team/:id': {
+        read: yes,
+        view: view as never,
+        write: { tasks: yes },
+        mutations: [countLarge],
+      },
+    },
+  });
+  return { tasks, notes, audit, plain, feed, countLarge, app };
+}
+
+type Release = ReturnType<typeof releaseOf>;
+type Store = Parameters<typeof watched<unknown>>[0];
+
+interface Row {
+  readonly value: Item;
+  readonly related?: { readonly it?: number | Row | readonly Row[] | null };
+}
+
+interface Snapshot {
+  readonly isComplete?: boolean;
+  readonly completeAtMs?: number;
+  readonly count?: number;
+  readonly groups?: Map<unknown, { readonly count: number }>;
+  readonly rows?: readonly Row[] | Map<string, Row>;
+  readonly messages?: readonly Row[];
+}
+
+/** A row is shown as its `n`, and its relation follows in brackets. */
+function textOf({ value, related }: Row): string {
+  if (related === undefined) return `${value.n}`;
+  const parts = [related.it ?? []].flat().map((it) => (typeof it === 'number' ? it : textOf(it)));
+  return `${value.n}(${parts.join()})`;
+}
+
+function shownBy({ count: number, groups, rows, messages }: Snapshot): string {
+  if (groups) return [...groups].map(([value, group]) => `${value}:${group.count}`).join();
+  return `${number ?? [...(rows ?? messages!).values()].map(textOf).sort()}`;
+}
+
+const large = { filter: { n: { gt: 1 } } };
+const byTask = { index: 'byTask' } as const;
+const ask = (room: Room, of: Release['tasks'], options: object): Store =>
+  query(room, of, { limit: 9, ...options } as never);
+
+/** The options of queries, with their answers once the newer rows are written. */
+const QUERIES: [string, string, 'tasks' | 'notes' | 'audit', (release: Release) => object][] = [
+  ['a list', '1,2,4', 'tasks', () => ({})],
+  ['a list by an index', '1,2,4', 'tasks', () => ({ index: 'byN' })],
+  ['a range', '2,4', 'tasks', () => ({ index: 'byN', where: { n: { gt: 1 } } })],
+  ['a range that a row leaves', '', 'tasks', () => ({ index: 'byN', where: { n: 3 } })],
+  ['a key', '4', 'tasks', () => ({ key: 'c' })],
+  ['a filter', '2,4', 'tasks', () => large],
+  ['words', '2,4', 'tasks', () => ({ index: 'byText', where: { words: 'new' } })],
+  ['a table of events', '1,2', 'audit', () => ({})],
+  [
+    'children',
+    '1(1,2)',
+    'tasks',
+    ({ notes }) => ({ key: 'a', with: { it: children(notes, { ...byTask, limit: 9 }) } }),
+  ],
+  [
+    'childCount',
+    '1(2)',
+    'tasks',
+    ({ notes }) => ({ key: 'a', with: { it: childCount(notes, byTask) } }),
+  ],
+  ['parent', '0(4)', 'notes', ({ tasks }) => ({ key: 'z', with: { it: parent(tasks, 'of') } })],
+  [
+    'hasChild',
+    '1',
+    'tasks',
+    ({ notes }) => ({ key: 'a', filter: hasChild(notes, { ...byTask, ...large }) }),
+  ],
+  [
+    'NOT hasChild',
+    '',
+    'tasks',
+    ({ notes }) => ({ key: 'a', filter: { NOT: hasChild(notes, { ...byTask, ...large }) } }),
+  ],
+  [
+    'hasChild of a newer row',
+    '1,4',
+    'tasks',
+    ({ notes }) => ({ filter: hasChild(notes, byTask) }),
+  ],
+  [
+    'hasParent',
+    '0',
+    'notes',
+    ({ tasks }) => ({ key: 'z', filter: hasParent(tasks, 'of', { filter: { n: 4 } }) }),
+  ],
+];
+
+type Reader = [name: string, right: string, open: (room: Room, release: Release) => Store];
+
+const READERS: Reader[] = [
+  ...QUERIES.map(
+    ([name, right, of, options]): Reader => [name, right, (r, it) => ask(r, it[of], options(it))],
+  ),
+  ['a count', '3', (room, { tasks }) => count(room, tasks)],
+  ['a count by an index', '3', (room, { tasks }) => count(room, tasks, { index: 'byN' })],
+  ['a count with a filter', '2', (room, { tasks }) => count(room, tasks, large)],
+  ['totals', 'new:2,old:1', (room, { tasks }) => totals(room, tasks, { by: 'text' })],
+  ['rows of a topic with tables', '1,2,4', (room, { tasks }) => room.rows(tasks)],
+  ['rows of a table', '0,1,2', (room, { notes }) => room.rows(notes)],
+  ['rows of a table of events', '1,2', (room, { audit }) => room.rows(audit)],
+  ['rows of a topic', '1,2', (room, { plain }) => room.rows(plain)],
+  ['a timeline', '1,2', (room, { feed }) => room.timeline(feed)],
+];
+
+async function start(isRolledBack: boolean, hasView: boolean) {
+  const old = releaseOf(1, hasView);
+  const newer = releaseOf(2, hasView);
+  const { world, run, server, restart } = await startAttachments(old.app);
+  const put = (to: Release['tasks'], key: string | undefined, value: Item) =>
+    run(server().room(ROOM).publish(to, { key, value } as never));
+  async function putEach(release: Release, key: string, value: Item): Promise<void> {
+    for (const to of [release.tasks, release.notes, release.plain]) await put(to, key, value);
+    for (const to of [release.audit, release.feed]) await put(to as never, undefined, value);
+  }
+  await putEach(old, 'a', { n: 1, text: 'old', of: 'a' });
+  await put(old.tasks, 'c', { n: 3, text: 'old' });
+  await put(old.notes, 'z', { n: 0, text: 'old', of: 'c' });
+
+  async function deploy(): Promise<void> {
+    await restart(newer.app);
+    await putEach(newer, 'b', { n: 2, text: 'new', of: 'a' });
+    await put(newer.tasks, 'c', { n: 4, text: 'new' });
+    if (isRolledBack) await restart(old.app);
+  }
+
+  /** A tab of the old release, with a session of its own. */
+  async function open(readers: readonly Reader[], page = new ClientPage(world, 'bob')) {
+    if (page.session) page.crash();
+    const front = page.front();
+    const room = front.room(ROOM);
+    const snapshots = readers.map(([, , storeOf]) => watched(storeOf(room, old)));
+    await page.lead();
+    const faults = (): string[] =>
+      readers.flatMap((reader, at) => faultsOf(reader, snapshots[at]!() as Snapshot));
+    return { page, front, room, snapshots, faults };
+  }
+
+  const settle = () => world.wait(3000);
+  return { world, run, server, restart, old, newer, deploy, open, settle };
+}
+
+const isComplete = (snapshot: Snapshot): boolean =>
+  snapshot.isComplete ?? snapshot.completeAtMs !== undefined;
+
+function faultsOf([name, right]: Reader, snapshot: Snapshot): string[] {
+  const shown = shownBy(snapshot);
+  const isWrong = shown.includes('undefined') || (shown !== right && isComplete(snapshot));
+  return isWrong ? [`${name}: ${shown}`] : [];
+}
+
+describe.each([
+  ['after a rollback', true, false],
+  ['after a rollback, with a view', true, true],
+  ['in an old tab', false, false],
+  ['in an old tab, with a view', false, true],
+])('%s', (_, isRolledBack, hasView) => {
+  it('no reader calls a wrong answer complete, alone or beside the others', async () => {
+    const { deploy, open, settle, old, world } = await start(isRolledBack, hasView);
+    const faults: Record<string, string[]> = {};
+    async function check(when: string, tabs: Awaited<ReturnType<typeof open>>[]): Promise<void> {
+      await settle();
+      const found = tabs.flatMap((it) => it.faults());
+      if (found.length > 0) faults[when] = found;
+    }
+    const sets = [...READERS.map((it) => [it]), READERS];
+    async function openAll(pages: readonly ClientPage[] = []) {
+      const tabs = [];
+      for (const [at, readers] of sets.entries()) tabs.push(await open(readers, pages[at]));
+      return tabs;
+    }
+    const early = await openAll();
+    await settle();
+    const snapshots = early.flatMap((tab) => tab.snapshots.map((it) => it() as Snapshot));
+    expect(snapshots.filter((it) => !isComplete(it))).toEqual([]);
+    await deploy();
+    await check('open before the deploy', early);
+    const late = await openAll();
+    await check('opened afterwards', late);
+    const pages = late.map(({ page }) => page);
+    for (const page of pages) page.setOffline(true);
+    await check('offline', late);
+    const reloaded = await openAll(pages);
+    await check('reloaded offline', reloaded);
+    for (const page of pages) page.setOffline(false);
+    await check('online again', reloaded);
+
+    const whole = await open(READERS.filter(([name]) => name.startsWith('rows')));
+    await settle();
+    whole.page.setOffline(true);
+    await world.wait(1000);
+    const others = READERS.slice(0, -1).map((it) => [it, watched(it[2](whole.room, old))] as const);
+    await settle();
+    const found = others.flatMap(([reader, snapshot]) => faultsOf(reader, snapshot() as Snapshot));
+    expect({ ...faults, 'from whole tables': found }).toEqual({ 'from whole tables': [] });
+  });
+
+  it('no preloaded answer does so, nor the store that takes over', async () => {
+    const { deploy, open, settle, run, server, old } = await start(isRolledBack, hasView);
+    await deploy();
+    const preload = (of: Release['tasks'], options?: object) =>
+      run(server().room(ROOM).preload(of, { user: { id: 'bob' }, ...options } as never));
+    const readers: Reader[] = [];
+    for (const [name, right, of, optionsOf] of QUERIES) {
+      const options = { limit: 9, ...optionsOf(old) } as never;
+      const preloaded = await preload(old[of], { query: options });
+      readers.push([name, right, (room) => preloadedQuery(room, old[of], preloaded, options)]);
+    }
+    for (const [of, right] of [
+      [old.tasks, '1,2,4'],
+      [old.plain, '1,2'],
+    ] as const) {
+      const preloaded = await preload(of);
+      readers.push([of.name, right, (room) => preloadedRows(room, of, preloaded)]);
+    }
+    const events = await preload(old.feed as never);
+    readers.push(['a timeline', '1,2', (room) => preloadedTimeline(room, old.feed, events)]);
+    const onServer = readers.flatMap((it) =>
+      faultsOf(it, it[2](undefined as never, old).getSnapshot() as Snapshot),
+    );
+    const tabs = [];
+    const offline = [];
+    for (const reader of readers) tabs.push(await open([reader]));
+    await settle();
+    const online = tabs.flatMap((it) => it.faults());
+    for (const reader of readers) {
+      const page = new ClientPage(tabs[0]!.page.world, 'bob');
+      page.setOffline(true);
+      offline.push(await open([reader], page));
+    }
+    await settle();
+    const preloaded = offline.flatMap((it) => it.faults());
+    const stored = [];
+    for (const [at, { page }] of offline.entries()) {
+      const name = readers[at]![0];
+      const reader =
+        READERS.find((it) => it[0] === name) ??
+        ([name, readers[at]![1], (room) => room.rows(old[name as 'tasks'])] satisfies Reader);
+      stored.push(await open([reader], page));
+    }
+    await settle();
+    expect([onServer, online, preloaded, stored.flatMap((it) => it.faults())]).toEqual([[], [], [], []]);
+  });
+
+  it('a pending write of a newer row leaves no wrong number complete', async () => {
+    const { deploy, open, settle, run, old } = await start(isRolledBack, hasView);
+    await deploy();
+    const names = ['a list', 'a count by an index', 'a count with a filter', 'totals'];
+    const { page, room, faults } = await open(READERS.filter(([name]) => names.includes(name)));
+    await settle();
+    page.setOffline(true);
+    await run(room.publish(old.tasks, { key: 'b', value: { n: 2, text: 'new' } }));
+    await settle();
+    expect(faults()).toEqual([]);
+  });
+
+  it('a mutation has no prediction from the other rows alone', async () => {
+    const { deploy, open, settle, run, old } = await start(isRolledBack, hasView);
+    await deploy();
+    const { page, room } = await open(READERS.filter(([name]) => name === 'rows of a topic'));
+    await settle();
+    page.setOffline(true);
+    const call = await run(room.mutate(old.countLarge, undefined));
+    expect(await run(call.predicted())).toMatchObject({ state: 'unknown' });
+  });
+});
+
+it('each reader of the newer release has the right answer, and calls it complete', async () => {
+  const { world, deploy, settle, newer } = await start(false, true);
+  await deploy();
+  const page = new ClientPage(world, 'bob');
+  const room = page.front().room(ROOM);
+  const stores = READERS.map(([, , storeOf]) => watched(storeOf(room, newer)));
+  await page.lead();
+  await settle();
+  const snapshots = stores.map((it) => it() as Snapshot);
+  expect(snapshots.map((it) => isComplete(it) && shownBy(it))).toEqual(READERS.map((it) => it[1]));
+});
+
+it.each([false, true])('server code gets no wrong result, with a view: %s', async (hasView) => {
+  const { deploy, run, server, old } = await start(true, hasView);
+  await deploy();
+  const room = server().room(ROOM);
+  const user = hasView ? { user: { id: 'bob' } } : {};
+  const refused = { errorName: 'ServerOutdated' };
+  for (const [name, , of, options] of QUERIES) {
+    const rows = room.query(old[of], { limit: 9, ...options(old), ...user } as never);
+    const result = await run<unknown>(rows).catch((error: unknown) => error);
+    if (!Array.isArray(result)) expect(result, name).toMatchObject(refused);
+    else expect(shownBy({ rows: result }), name).toBe(QUERIES.find((it) => it[0] === name)![1]);
+  }
+  await expect(run(room.totals(old.tasks, { by: 'text', ...user }))).rejects.toMatchObject(refused);
+});
