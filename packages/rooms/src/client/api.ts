@@ -154,7 +154,8 @@ export interface Loading {
   /**
    * When this device last knew that it had all that the store asks for. Undefined if it never has: then a record that is
    * missing here may well exist. It does not advance while the store is live. For `rows` it is also undefined while stored rows
-   * are left out, or are of different times. A query tells that by `isComplete`.
+   * are left out, or are of different times. For `rows` and timelines it is undefined while a record of a newer version of the
+   * app may be missing. A query tells that by `isComplete`.
    */
   readonly completeAtMs?: number | undefined;
   /** Set while a long load is under way, or was cut. It counts records. */

@@ -30,3 +30,9 @@ export class RoomError extends ClientError {
     this.retriable = RETRIABLE.includes(errorName);
   }
 }
+
+/** The server has left out rows that it cannot read. */
+export const LACKS_NEWER = {
+  errorName: 'ServerOutdated',
+  reason: 'rows of a newer version of the app may be missing until the server runs that version',
+} as const;

@@ -6,7 +6,14 @@
 import type { PreloadedRecord } from '../preload/format.ts';
 import type { Selection } from '../queries/selection.ts';
 import type { Position } from '../records/room-record.ts';
-import type { FromPage, FromServer, MemberState, MessageOf, PublicUser } from '../wire/messages.ts';
+import type {
+  FromPage,
+  FromServer,
+  LaterVersions,
+  MemberState,
+  MessageOf,
+  PublicUser,
+} from '../wire/messages.ts';
 import type { ConnectionStatus, Loading, RoomStatus } from './api.ts';
 import type { Failure } from './errors.ts';
 import type { CopiedRecord, CopyHead, StoredWrite } from './storage/format.ts';
@@ -292,6 +299,7 @@ export type ToFront =
       readonly patterns?: string | undefined;
       /** As in `welcome`. It comes together with `topics`. */
       readonly versions?: Readonly<Record<string, number>> | undefined;
+      readonly laterVersions?: LaterVersions | undefined;
       /** The `credentials` of the session's tab fail or hang. */
       readonly lacksToken?: boolean;
     }

@@ -1,7 +1,13 @@
 /** What a store shows of preloaded records before it has a room. A render on a server cannot wait, so nothing here does. */
 import { topic as describeTopic } from '@odradek/client/topic';
 import { lifted, withVersion } from '@odradek/client/versions';
-import type { Loading, Readable, RoomMessage, RowsSnapshot, TimelineSnapshot } from '../client/api.ts';
+import type {
+  Loading,
+  Readable,
+  RoomMessage,
+  RowsSnapshot,
+  TimelineSnapshot,
+} from '../client/api.ts';
 import { isNewer, type AnyTopic } from '../client/front/messages.ts';
 import { keyInTable } from '../queries/tables.ts';
 import { sharedIdOf } from '../records/changes.ts';
@@ -30,7 +36,10 @@ export const isOf = (preloaded: Preloaded, kind: Preloaded['kind'], topic: AnyTo
   preloaded.kind === kind &&
   unescaped(preloaded.topic) === (topic.followedAs ?? topic.name);
 
-export const beginningOf = ({ records, hasOlder, hasGaps, atMs }: Preloaded, last: number): Beginning => ({
+export const beginningOf = (
+  { records, hasOlder, hasGaps, atMs }: Preloaded,
+  last: number,
+): Beginning => ({
   records: records.slice(-last).map(unpacked),
   hasOlder: hasOlder || records.length > last,
   completeAtMs: hasGaps ? undefined : atMs,
@@ -47,13 +56,14 @@ export function firstTimeline<V>(
 }
 
 /** Undefined if the topic's schema is asynchronous. */
-export function firstRows<V>(
-  topic: AnyTopic,
-  beginning: Beginning,
-): RowsSnapshot<V> | undefined {
-  const keyed = beginning.records.flatMap((it) => (it.key ? { ...it, key: keyInTable(it.key) } : []));
+export function firstRows<V>(topic: AnyTopic, beginning: Beginning): RowsSnapshot<V> | undefined {
+  const keyed = beginning.records.flatMap((it) =>
+    it.key ? { ...it, key: keyInTable(it.key) } : [],
+  );
   const rows = messagesOf<V>(topic, keyed, ({ key }) => key!);
-  return rows && { ...loadingOf(topic, beginning), rows: new Map(rows.map((row) => [row.id, row])) };
+  return (
+    rows && { ...loadingOf(topic, beginning), rows: new Map(rows.map((row) => [row.id, row])) }
+  );
 }
 
 function messagesOf<V>(

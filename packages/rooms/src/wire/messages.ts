@@ -265,6 +265,8 @@ export type FromServer =
       topics?: readonly string[];
       /** The versions of the topics and tables whose newer rows this server would leave out, because of a view or an index. */
       versions?: Readonly<Record<string, number>> | undefined;
+      /** Of the topics and tables that are past version 1. Only a server of an earlier release leaves it out. */
+      laterVersions?: LaterVersions | undefined;
       /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */
       patterns?: Readonly<Record<string, readonly string[]>> | undefined;
     }
@@ -353,6 +355,8 @@ export type FromServer =
       compares?: boolean;
       isCompared?: boolean;
       hasGaps?: boolean;
+      /** Set if rows of a later version than the server's may be missing, also in a loop. */
+      lacksNewer?: boolean;
       isUnchecked?: boolean;
       deletedAt?: number;
       ownSequence?: number;
@@ -488,4 +492,9 @@ export type FromServer =
 
 export type MessageOf<All extends { type: string }, Type extends All['type']> = Readonly<
   Extract<All, { type: Type }>
+>;
+
+/** By name: the version, and the last one whose migration does more than add fields, or else 1. */
+export type LaterVersions = Readonly<
+  Record<string, readonly [version: number, reshapedIn: number]>
 >;

@@ -27,8 +27,8 @@ type Item = { n: number; text: string; of?: string };
 
 const yes = (): boolean => true;
 
-function releaseOf(version: number, hasView: boolean) {
-  const versions = version > 1 && { version, migrate: { 2: {} } };
+function releaseOf(version: number, hasView: boolean, changes: object = {}) {
+  const versions = version > 1 && { version, migrate: { 2: changes } };
   const options = { partitions: 1, ...versions };
   const tasks = topic<Item>('tasks', {
     keep: 'latest',
@@ -128,12 +128,7 @@ const QUERIES: [string, string, 'tasks' | 'notes' | 'audit', (release: Release) 
     'tasks',
     ({ notes }) => ({ key: 'a', filter: { NOT: hasChild(notes, { ...byTask, ...large }) } }),
   ],
-  [
-    'hasChild of a newer row',
-    '1,4',
-    'tasks',
-    ({ notes }) => ({ filter: hasChild(notes, byTask) }),
-  ],
+  ['hasChild of a newer row', '1,4', 'tasks', ({ notes }) => ({ filter: hasChild(notes, byTask) })],
   [
     'hasParent',
     '0',
@@ -145,9 +140,11 @@ const QUERIES: [string, string, 'tasks' | 'notes' | 'audit', (release: Release) 
 type Reader = [name: string, right: string, open: (room: Room, release: Release) => Store];
 
 const READERS: Reader[] = [
-  ...QUERIES.map(
-    ([name, right, of, options]): Reader => [name, right, (r, it) => ask(r, it[of], options(it))],
-  ),
+  ...QUERIES.map(([name, right, of, options]): Reader => [
+    name,
+    right,
+    (r, it) => ask(r, it[of], options(it)),
+  ]),
   ['a count', '3', (room, { tasks }) => count(room, tasks)],
   ['a count by an index', '3', (room, { tasks }) => count(room, tasks, { index: 'byN' })],
   ['a count with a filter', '2', (room, { tasks }) => count(room, tasks, large)],
@@ -164,7 +161,11 @@ async function start(isRolledBack: boolean, hasView: boolean) {
   const newer = releaseOf(2, hasView);
   const { world, run, server, restart } = await startAttachments(old.app);
   const put = (to: Release['tasks'], key: string | undefined, value: Item) =>
-    run(server().room(ROOM).publish(to, { key, value } as never));
+    run(
+      server()
+        .room(ROOM)
+        .publish(to, { key, value } as never),
+    );
   async function putEach(release: Release, key: string, value: Item): Promise<void> {
     for (const to of [release.tasks, release.notes, release.plain]) await put(to, key, value);
     for (const to of [release.audit, release.feed]) await put(to as never, undefined, value);
@@ -255,7 +256,11 @@ describe.each([
     const { deploy, open, settle, run, server, old } = await start(isRolledBack, hasView);
     await deploy();
     const preload = (of: Release['tasks'], options?: object) =>
-      run(server().room(ROOM).preload(of, { user: { id: 'bob' }, ...options } as never));
+      run(
+        server()
+          .room(ROOM)
+          .preload(of, { user: { id: 'bob' }, ...options } as never),
+      );
     const readers: Reader[] = [];
     for (const [name, right, of, optionsOf] of QUERIES) {
       const options = { limit: 9, ...optionsOf(old) } as never;
@@ -295,7 +300,12 @@ describe.each([
       stored.push(await open([reader], page));
     }
     await settle();
-    expect([onServer, online, preloaded, stored.flatMap((it) => it.faults())]).toEqual([[], [], [], []]);
+    expect([onServer, online, preloaded, stored.flatMap((it) => it.faults())]).toEqual([
+      [],
+      [],
+      [],
+      [],
+    ]);
   });
 
   it('a pending write of a newer row leaves no wrong number complete', async () => {
@@ -346,4 +356,44 @@ it.each([false, true])('server code gets no wrong result, with a view: %s', asyn
     else expect(shownBy({ rows: result }), name).toBe(QUERIES.find((it) => it[0] === name)![1]);
   }
   await expect(run(room.totals(old.tasks, { by: 'text', ...user }))).rejects.toMatchObject(refused);
+});
+
+it.each([false, true])(
+  'asks for a reload only while it would help, with a view: %s',
+  async (hasView) => {
+    const { deploy, open, settle, restart, run, old, newer } = await start(true, hasView);
+    await deploy();
+    const { page, front, room } = await open(
+      READERS.filter(([name]) => name === 'rows of a topic'),
+    );
+    await settle();
+    expect(front.getSnapshot().outdated).toBeUndefined();
+    expect(page.errors).toMatchObject([
+      { errorName: 'ServerOutdated', reason: expect.not.stringContaining('reload') },
+    ]);
+    const loop = room.follow(old.feed, { from: 'earliest' })[Symbol.asyncIterator]();
+    await run(loop.next());
+    await expect(run(loop.next())).rejects.toMatchObject({ errorName: 'ServerOutdated' });
+    await restart(newer.app);
+    await settle();
+    expect(front.getSnapshot().outdated).toContain('reload the page');
+    await restart(old.app);
+    await settle();
+    expect(front.getSnapshot().outdated).toBeUndefined();
+  },
+);
+
+it.each([
+  ['adds a field', { add: { extra: 0 } }, true],
+  ['renames a field', { rename: { text: 'title' } }, false],
+  ['converts a field', { convert: { n: (n: number) => 100 * n } }, false],
+])('an old tab knows whether a server that %s understands it', async (_, changes, isRight) => {
+  const { open, settle, restart, old } = await start(false, false);
+  const { snapshots } = await open([
+    ['totals', '', (room) => totals(room, old.plain, { by: 'text', sum: ['n'] })],
+    ['a filter', '', (room) => ask(room, old.plain, { filter: { text: 'old', n: 1 } })],
+  ]);
+  await restart(releaseOf(2, false, changes).app);
+  await settle();
+  expect(snapshots.map((it) => isComplete(it() as Snapshot))).toEqual([isRight, isRight]);
 });

@@ -127,7 +127,7 @@ describe('an answer that lacks the rows of a newer version', () => {
     await put(old.tasks, 'c', { n: 3 });
     expect(await isComplete()).toBe(false);
     expect(await (await load())()).toBe(false);
-    expect(page.errors).toEqual([]);
+    expect([...new Set(page.errors.map(({ errorName }) => errorName))]).toEqual(['ServerOutdated']);
   });
 
   it.each(ASKED)('is not complete after a reload offline: %s', async (_, hasView, ask) => {

@@ -9,7 +9,7 @@ import { bytesOf } from '../record-bytes.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { KnownRows } from './known-rows.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
-import { decodeMessage, eventIdOf, isNewer, reasonForNewer, skip } from './messages.ts';
+import { decodeMessage, eventIdOf, isNewer, skip } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
@@ -125,8 +125,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         if (!isNewer(this.#topic, item.record)) continue;
         // To go on would pass over a record that the app's next version can handle.
         this.end();
-        const reason = reasonForNewer(this.#topic);
-        throw new RoomError({ errorName: 'PageOutdated', reason }, this.#room.name);
+        throw new RoomError(this.#room.noteNewer(this.#topic), this.#room.name);
       }
     }
   }

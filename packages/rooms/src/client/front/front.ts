@@ -4,7 +4,7 @@ import { asTopic } from '@odradek/client/outgoing';
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { ConnectionStatus, RefusedWrite, Room, RoomsSnapshot, Store } from '../api.ts';
-import { RoomError } from '../errors.ts';
+import { LACKS_NEWER, RoomError } from '../errors.ts';
 import type { FileHome, FilesHook } from '../files/hook.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import type { AnyTopic } from './messages.ts';
@@ -15,6 +15,7 @@ import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
 import { ShownOffsets } from './shown-offsets.ts';
+import { Versions } from './versions.ts';
 import { Wants } from './wants.ts';
 import { WeakValues } from './weak-values.ts';
 import type { Table } from '../../queries/api.ts';
@@ -41,9 +42,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
     ...{ unauthenticated: undefined, stalled: undefined, storageProblem: undefined },
   };
   #patterns: string | undefined;
-  #versions: Readonly<Record<string, number>> | undefined;
-  #hasReportedAhead = false;
-  /** Why the page is outdated, by the table or index that the server lacks. Newer records have the empty name. */
+  readonly #versions: Versions;
+  /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
   #link: object | undefined;
@@ -76,6 +76,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
       report(new RoomError({ errorName: 'PageOutdated', reason }));
       this.#changed();
     };
+    const served = (name: string): void => {
+      if (this.#outdated.delete(name)) this.#changed();
+    };
+    const versions = new Versions({ report, outdated, served });
+    this.#versions = versions;
     const refusals: Refusals = new Refusals({
       clock,
       mirror,
@@ -92,13 +97,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
       user: () => this.#status.user,
       patterns: () => this.#patterns,
       outdated,
-      served: (name) => {
-        if (this.#outdated.delete(name)) this.#changed();
-      },
-      isAhead: (topic) =>
-        [topic, ...(topic.tables?.values() ?? [])].some(
-          ({ name, version = 1 }) => version > (this.#versions?.[name] ?? version),
-        ),
+      served,
+      isAhead: (topic) => versions.isAhead(topic),
+      isReshaped: (topic) => versions.isReshaped(topic),
+      noteNewer: (topic) => versions.noteNewer(topic),
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };
@@ -192,7 +194,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
         this.#context.wants.greet(message.version ?? 1);
         this.#patterns = message.patterns ?? this.#patterns;
         this.topics = message.topics ?? this.topics;
-        if (message.topics) this.#versions = message.versions;
+        if (message.topics) this.#versions.greet(message.versions, message.laterVersions);
         for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
         return this.#changed();
@@ -204,6 +206,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
       case 'update':
         return this.#context.wants.update(message.id, message.update);
       case 'error':
+        if (message.failure.reason === LACKS_NEWER.reason)
+          return this.#versions.reportServer(LACKS_NEWER.reason, message.room);
         return this.#context.report(new RoomError(message.failure, message.room));
     }
   }
@@ -223,13 +227,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #reportIfAhead(topic: AnyTopic): void {
-    if (this.#hasReportedAhead || !this.#context.isAhead(topic)) return;
-    this.#hasReportedAhead = true;
-    const reason = `the server has an older version of ${topic.name}: rows may be missing`;
-    // A component may be rendering.
-    void Promise.resolve(new RoomError({ errorName: 'ServerOutdated', reason })).then(
-      this.#context.report,
-    );
+    if (this.#versions.isAhead(topic))
+      this.#versions.reportServer(
+        `the server has an older version of ${topic.name}: rows may be missing`,
+      );
   }
 
   #changed(): void {

@@ -2,6 +2,7 @@ import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus, Store } from '../api.ts';
+import type { Failure } from '../errors.ts';
 import { Timer } from '../timer.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { ShownOffsets } from './shown-offsets.ts';
@@ -12,7 +13,7 @@ export interface Activity {
   end(): void;
 }
 
-interface Versioned {
+export interface Versioned {
   readonly name: string;
   readonly version?: number | undefined;
   readonly tables?: ReadonlyMap<string, Versioned>;
@@ -36,6 +37,10 @@ export interface RoomContext {
   served(name: string): void;
   /** Whether the last server had an older version of this topic or of one of its tables, and so may leave out rows. */
   isAhead(topic: Versioned): boolean;
+  /** Whether the last server has renamed, converted or removed fields of those since this page's version, and so may misunderstand a query. */
+  isReshaped(topic: Versioned): boolean;
+  /** The page has met a record of a later version. It tells the app whether the page or the server is too old, and returns that. */
+  noteNewer(topic: Versioned): Failure;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;

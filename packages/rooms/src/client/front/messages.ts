@@ -219,10 +219,7 @@ export const decodeOrSkip = <V>(
 export const isNewer = (topic: AnyTopic, record: RoomRecord): boolean =>
   record.value !== null && versionOf(record) > (topic.version ?? 1);
 
-export const reasonForNewer = ({ name }: AnyTopic): string =>
-  `${name} has records of a newer version of the app: reload the page`;
-
-/** Tells the app that a record is not shown: by the status if this page is too old for it, otherwise by an error. */
+/** Tells the app that a record is not shown: as `noteNewer` does if it has a later version, otherwise by an error. */
 export function skip(
   room: RoomContext,
   topic: AnyTopic,
@@ -230,7 +227,7 @@ export function skip(
   cause?: unknown,
 ): void {
   const { offset, key } = record;
-  if (isNewer(topic, record)) return room.outdated(reasonForNewer(topic));
+  if (isNewer(topic, record)) return void room.noteNewer(topic);
   const subject = offset < 0 ? 'a pending write' : `the record at offset ${offset}`;
   const text = `${room.name}: ${subject} of ${topic.name} is skipped: ${messageOf(cause)}`;
   const place = { room: room.name, topic: topic.name, key, offset };

@@ -4,7 +4,7 @@ import { hasRows } from '../../queries/virtual-topic.ts';
 import { targetOf } from '../../records/changes.ts';
 import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
-import type { Failure } from '../errors.ts';
+import { LACKS_NEWER, type Failure } from '../errors.ts';
 import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
@@ -399,6 +399,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.context.cache.doubted.delete(this.key);
       this.#live = { connection: this.#connection };
       if (answer.hasGaps) this.noteGaps();
+      if (answer.lacksNewer) this.context.report(LACKS_NEWER, this.name.room);
       if (answer.isUnchecked) this.context.cache.verified.delete(this.key);
       else this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();

@@ -295,6 +295,7 @@ export class RoomSession {
       version: LINK_VERSION,
       topics: welcome?.topics,
       versions: welcome?.versions,
+      laterVersions: welcome?.laterVersions,
       patterns: this.#patterns,
       lacksToken,
     };

@@ -15,6 +15,7 @@ import {
   type PublicUser,
 } from '../../wire/messages.ts';
 import type { EndOfTurn, Identify, Identity, Origin } from './api.ts';
+import { versionsOf } from './welcome-versions.ts';
 import { identityOf } from '../log/lineage.ts';
 import { writerKeyOf } from '../log/log-record.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
@@ -59,19 +60,10 @@ export function welcomeEndOf({ app, pageLimits }: Services): string {
     takesEarly: true,
     takesCopies: app.hasFiles || undefined,
     topics: [...app.topics.keys()],
-    versions: versionsOf(app),
+    ...versionsOf(app),
     patterns: app.mutatedTopics?.size ? app.viewed : undefined,
   };
   return `,${JSON.stringify(common).slice(1)}`;
-}
-
-/** It depends on no row, so it tells nothing about hidden ones. */
-function versionsOf({ topics, tables, viewed = {} }: Services['app']): Welcome['versions'] {
-  const withView = Object.values(viewed).flat();
-  const versions = [...topics.values(), ...(tables?.values() ?? [])]
-    .filter(({ name, indexes = {} }) => withView.includes(name) || Object.keys(indexes).length > 0)
-    .map(({ name, version = 1 }) => [name, version] as const);
-  return versions.length > 0 ? Object.fromEntries(versions) : undefined;
 }
 
 /** The server's list of its pages. */

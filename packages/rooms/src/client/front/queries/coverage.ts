@@ -87,7 +87,8 @@ export function coveredPartOf(answers: Iterable<Known>, selection: Selection): I
   const held: IndexRange[] = [];
   for (const answer of Array.from(answers, asRanges)) {
     const { table, fields, filter } = answer.selection;
-    const isWhole = !answer.lacksRow && !answer.hasLater && !(answer.hasNewer && needsValues(selection));
+    const isWhole =
+      !answer.lacksRow && !answer.hasLater && !(answer.hasNewer && needsValues(selection));
     const ranges = table === selection.table && isWhole ? coveredBy(answer) : [];
     const isAll = fields.length === 0 && !filter && ranges[0]?.[0] === '' && ranges[0][1] === ABOVE;
     if (isAll || includesIndex(answer.selection, selection)) held.push(...ranges);

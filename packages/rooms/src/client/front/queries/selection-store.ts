@@ -81,8 +81,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   #releaseRows: (() => void) | undefined;
   /** The rows of the tab from which `shown` has come while nobody has subscribed. */
   #previewed: unknown;
-  /** Whether its answer may be from a server that cannot read the rows of this page's version. */
-  #isAhead = false;
+  /** Whether its answer may be from a server that cannot read the rows of this page's version, or has other fields in them. */
+  #isOfOtherVersion = false;
   readonly #status: Room;
   /** Without fields it is the name of the table. */
   readonly #indexName: string;
@@ -146,7 +146,7 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       progress,
       completeAtMs: this.largestAnswer()?.loading.completeAtMs,
       ...content,
-      ...(this.#isAhead && 'isComplete' in content && { isComplete: false }),
+      ...(this.#isOfOtherVersion && 'isComplete' in content && { isComplete: false }),
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();
@@ -154,9 +154,11 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   /** All tables of the topic count, because an answer can depend on parents and related rows. */
   #checkVersions(isLive: boolean): void {
-    const isAhead = (this.#isAhead && !isLive) || this.room.isAhead(this.held.described);
-    if (isAhead !== this.#isAhead) this.composedFor = null;
-    this.#isAhead = isAhead;
+    const { room, held } = this;
+    const differs = room.isAhead(held.described) || room.isReshaped(held.described);
+    const isOfOtherVersion = (this.#isOfOtherVersion && !isLive) || differs;
+    if (isOfOtherVersion !== this.#isOfOtherVersion) this.composedFor = null;
+    this.#isOfOtherVersion = isOfOtherVersion;
   }
 
   /** The first rows that it shows have the pending calls on top, although those may have to search the device for other rows. */

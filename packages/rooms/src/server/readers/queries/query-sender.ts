@@ -380,6 +380,7 @@ export class QuerySender implements Outlet {
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
       ...doubts,
+      ...(this.lacksNewerRows && { lacksNewer: true }),
       ...(this.#phase === 'resuming' && { compares: true }),
       ...(this.#wasCompared && { isCompared: true }),
       ...(deletedAt >= 0 && { deletedAt }),

@@ -139,7 +139,8 @@ export class RelationReader {
 
   /** Whether what it has found is all that there was at a moment. `usable` are the answers that were right then. */
   isCompleteAt(moment: number, usable: readonly Known[]): boolean {
-    const isWhole = (it: Known): boolean => !it.lacksRow && !it.hasLater && !it.isForeign && !it.hasNewer;
+    const isWhole = (it: Known): boolean =>
+      !it.lacksRow && !it.hasLater && !it.isForeign && !it.hasNewer;
     const isRight = ({ span, isLate, lacksRow }: Known): boolean =>
       includesMoment(span, moment) && !isLate && !lacksRow;
     // In `usable`, a search may have made up for `hasLater`.
