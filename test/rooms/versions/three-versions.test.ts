@@ -92,9 +92,13 @@ describe.each(chromiumOrAll)('an app in $name', ({ start }) => {
     try {
       await cluster.replace(1, 2);
       await ann.load(browser, 2);
-      await until(async () => (await bob.status()).outdated !== undefined);
+      // Which of the two it is depends on the version of Bob's server.
+      await until(
+        async () => (await bob.status()).outdated !== undefined || bob.errors.has('ServerOutdated'),
+      );
       await cluster.replace(2, 2);
       await cluster.replace(3, 2);
+      await until(async () => (await bob.status()).outdated !== undefined);
       await bob.load(browser, 2);
 
       await cluster.replace(1, 3);
