@@ -349,11 +349,13 @@ it.each([false, true])('server code gets no wrong result, with a view: %s', asyn
   const room = server().room(ROOM);
   const user = hasView ? { user: { id: 'bob' } } : {};
   const refused = { errorName: 'ServerOutdated' };
-  for (const [name, , of, options] of QUERIES) {
+  for (const [name, right, of, options] of QUERIES) {
     const rows = room.query(old[of], { limit: 9, ...options(old), ...user } as never);
-    const result = await run<unknown>(rows).catch((error: unknown) => error);
-    if (!Array.isArray(result)) expect(result, name).toMatchObject(refused);
-    else expect(shownBy({ rows: result }), name).toBe(QUERIES.find((it) => it[0] === name)![1]);
+    const shown = await run<unknown>(rows).then(
+      (it) => shownBy({ rows: it as Row[] }),
+      (error: { errorName?: string }) => error.errorName,
+    );
+    expect([`${name}: ${right}`, `${name}: ServerOutdated`]).toContain(`${name}: ${shown}`);
   }
   await expect(run(room.totals(old.tasks, { by: 'text', ...user }))).rejects.toMatchObject(refused);
 });
