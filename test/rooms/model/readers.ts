@@ -101,7 +101,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
     }
   },
   *completeness({ model, site, room }) {
-    for (const [name, { isOnline }] of model.pages) {
+    for (const [name, { isOnline, version }] of model.pages) {
       if (!isOnline) continue;
       const browser = site.browser(name);
       const stores = [browser.timeline(room), browser.room(room).rows(browser.topics.tasks)];
@@ -109,7 +109,10 @@ export const READERS: Readonly<Record<string, Reader>> = {
       yield {
         of: name,
         product: stores.map((it) => `${it.getSnapshot().completeAtMs !== undefined}`),
-        model: stores.map(() => `${hasRight}`),
+        model: [eventsOf, rowsOf].map(
+          (itemsOf) =>
+            `${hasRight && itemsOf(model.room(room)).every((it) => it.version <= version)}`,
+        ),
       };
     }
   },
