@@ -262,7 +262,8 @@ export async function writeWith(writer: Writer, step: Step): Promise<void> {
   const plain = {
     id,
     room,
-    author: user,
+    // An edit by server code has no author, so no erasure reports it.
+    author: writer.as === 'server' && change.type === 'edit' ? 'nobody' : user,
     version,
     change,
     isFaulty,
