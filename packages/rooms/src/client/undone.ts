@@ -21,6 +21,10 @@ export interface Reached extends Position {
 export const secondOf = ({ timestampMs }: Position): number =>
   Math.floor(timestampMs < STAMPED_MIN ? timestampMs / 1000 : (timestampMs - STAMPED_MIN) / STAMPS);
 
+/** The start of the last second from which the state can have a record. */
+export const boundOf = (state: Position & Pick<Reached, 'boundMs'>): number =>
+  Math.max(state.boundMs ?? 0, secondOf(state) * 1000);
+
 export const isClearlyBefore = (state: Reached, { highMs = 0 }: Reached): boolean =>
   Math.max(state.boundMs ?? Infinity, secondOf(state) * 1000) < highMs;
 

@@ -206,7 +206,7 @@ export type FromPage =
        */
       defaults?: readonly string[];
       acceptedMs?: number;
-      /** Of a lost write: its `proof`, or else the offset that it had at first. */
+      /** The `proof` of a lost write, or else what the user had seen (seen.ts), or else the offset that a lost write had at first. */
       origin?: string | number;
     }
   /**

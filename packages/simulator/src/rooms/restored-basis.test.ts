@@ -1,125 +1,23 @@
 /** Tests lost writes that were accepted on top of other lost writes. */
 import { Admin } from '@odradek/client';
-import { defineApp } from '@odradek/rooms/app';
-import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
-import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
+import type { RefusedWrite } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
-import { z } from 'zod';
-import { ROOM, startAttachments } from '../testing/attachment-world.ts';
-import { backUp, whileStopped } from '../testing/backups.ts';
-import { ClientPage } from '../testing/client-page.ts';
+import { whileStopped } from '../testing/backups.ts';
+import {
+  PATIENCE_MS,
+  SECRET,
+  SECRETS,
+  annotate,
+  announce,
+  notes,
+  plain,
+  rename,
+  renameAfterMany,
+  share,
+  start,
+  tasks,
+} from '../testing/private-rows-world.ts';
 import { startClient } from '../workload/client-host.ts';
-
-type Row = { title?: string; isPrivate?: boolean; of?: string };
-
-const SECRET = 'secret';
-const RETURN_MS = 5000;
-/** Longer than a lost write waits. */
-const PATIENCE_MS = 70_000;
-
-const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
-const plain = topic<Row>('plain', { keep: 'latest', partitions: 1 });
-const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
-const replies = table<Row>(tasks, 'replies', { indexes: { byNote: ['of'] } });
-const feed = table<Row>(tasks, 'feed');
-const options = { topic: tasks, args: z.string() };
-const rename = mutation('rename', { ...options, run: (tx, title) => tx.update('a', { title }) });
-const annotate = mutation('annotate', {
-  ...options,
-  run: (tx, title) => tx.table(notes).set('new', { of: 'a', title }),
-});
-const announce = mutation('announce', {
-  ...options,
-  async run(tx, title) {
-    if (!(await tx.get('a'))?.isPrivate) await tx.table(feed).set('a', { title });
-  },
-});
-const renameAfterMany = mutation('renameAfterMany', {
-  ...options,
-  async run(tx, title) {
-    for (let n = 0; n < 10; n++) await tx.get(`other${n}`);
-    await tx.update('a', { title });
-  },
-});
-
-const share = mutation('share', {
-  topic: tasks,
-  run: (tx) => tx.update('a', { isPrivate: false }),
-});
-
-const allow = (): boolean => true;
-const app = defineApp({
-  topics: { tasks, plain, notes, replies, feed },
-  authenticate: (_, { token }) => ({ id: token! }),
-  rooms: {
-    'team/:id': {
-      read: allow,
-      write: { tasks: allow, plain: allow, notes: allow, replies: allow },
-      mutations: [rename, annotate, announce, renameAfterMany, share],
-      view: {
-        tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
-        notes: childOf(tasks, 'of'),
-        replies: childOf(notes, 'of'),
-      },
-    },
-  },
-});
-
-async function start() {
-  const settings = { 'log.cleaner.backoff.ms': '1000' };
-  const { world, run, server } = await startAttachments(app, { settings });
-  const onServer = () => server().room(ROOM);
-
-  async function open(user: string) {
-    const page = new ClientPage(world, user);
-    const front = page.front();
-    const refused: RefusedWrite[] = [];
-    front.onRefused((write) => refused.push(write));
-    await page.lead();
-    return {
-      ...{ page, front, room: front.room(ROOM) },
-      kept: async () =>
-        (await run(page.storage.transact('read', (it) => it.list('kept')))).map(
-          (write) => write as { origin: string },
-        ),
-      refusals: () => refused.map((it) => it.errorName),
-      comeBack: (waitMs = RETURN_MS) => (page.setOffline(false), world.wait(waitMs)),
-    };
-  }
-
-  async function accepted(write: Promise<RoomWrite>): Promise<void> {
-    expect(await run(write.then((it) => it.settled()))).toMatchObject({ state: 'sent' });
-    await world.wait(10);
-  }
-
-  const shownTo = async (id: string): Promise<string> => {
-    const all = [tasks, notes, replies, feed].map((it) => onServer().read(it, { user: { id } }));
-    return JSON.stringify((await run(Promise.all(all))).flat().map(({ value }) => value));
-  };
-
-  await run(onServer().publish(tasks, { key: 'a', value: { title: 'public' } }));
-  await run(onServer().publish(notes, { key: 'old', value: { of: 'a' } }));
-  const [ann, bob] = [await open('ann'), await open('bob')];
-  const restoreLog = await backUp(world);
-  async function restore(): Promise<void> {
-    for (const { page } of [ann, bob]) page.setOffline(true);
-    await restoreLog();
-  }
-  return { world, run, onServer, ann, bob, accepted, shownTo, restore };
-}
-
-type User = Awaited<ReturnType<typeof start>>['bob'];
-
-const SECRETS: [string, (room: User['room']) => Promise<RoomWrite>][] = [
-  ['an update', (room) => room.update(tasks, 'a', { title: SECRET })],
-  ['a child', (room) => room.publish(notes, { key: 'new', value: { of: 'a', title: SECRET } })],
-  [
-    'a grandchild',
-    (room) => room.publish(replies, { key: 'r', value: { of: 'old', title: SECRET } }),
-  ],
-  ['a call that changes the row', (room) => room.mutate(rename, SECRET)],
-  ['a call that adds a child', (room) => room.mutate(annotate, SECRET)],
-];
 
 describe('a lost write on a row that a lost write has made private', () => {
   it.each(SECRETS)('waits for that write, in each restore: %s', async (_, write) => {
@@ -286,4 +184,60 @@ describe.each([
     }
     expect(bob.refusals()).toEqual(Array(3).fill('RowMissing'));
   });
+});
+
+describe('the refusal of a lost write that has waited in vain', () => {
+  async function startWaiting() {
+    const it = await start();
+    await it.accepted(it.ann.room.update(tasks, 'a', { isPrivate: true }));
+    await it.accepted(it.bob.room.update(tasks, 'a', { title: SECRET }));
+    await it.restore();
+    await it.bob.comeBack();
+    function openTab(): RefusedWrite[] {
+      const refused: RefusedWrite[] = [];
+      it.bob.page.front().onRefused((write) => refused.push(write));
+      return refused;
+    }
+    return { ...it, openTab };
+  }
+  const REFUSAL = { errorName: 'Superseded', key: 'a', value: { title: SECRET } };
+
+  it('reaches each tab, outlasts reloads, and can be resent once', async () => {
+    const { world, run, ann, bob, shownTo, openTab } = await startWaiting();
+    const second = openTab();
+    for (let n = 0; n < 3; n++) {
+      bob.page.crash();
+      await bob.page.lead();
+      await world.wait(PATIENCE_MS / 3);
+    }
+    expect([bob.refusals(), second]).toMatchObject([['Superseded'], [REFUSAL]]);
+    bob.page.crash();
+    await bob.page.lead();
+    const reloaded = openTab();
+    await ann.comeBack();
+    expect(reloaded).toMatchObject([REFUSAL]);
+    await run(reloaded[0]!.resend().then((it) => it.settled()));
+    await expect(run(second[0]!.resend())).rejects.toThrow('already discarded or resent');
+    expect([await shownTo('ann'), await shownTo('cat')]).toEqual([
+      expect.stringContaining(SECRET),
+      '[]',
+    ]);
+  });
+
+  it.each([true, false])(
+    'is repeated at once for a page that has missed it (the other write is back: %s)',
+    async (isBack) => {
+      const { world, ann, bob, openTab } = await startWaiting();
+      bob.page.storageError = new Error('the tab is closing');
+      await world.wait(PATIENCE_MS);
+      bob.page.crash();
+      bob.page.storageError = undefined;
+      await whileStopped(world, async () => {});
+      if (isBack) await ann.comeBack();
+      await bob.page.lead();
+      const reloaded = openTab();
+      await world.wait(5000);
+      expect(reloaded).toMatchObject([{ ...REFUSAL, reason: expect.stringContaining('lost') }]);
+    },
+  );
 });

@@ -35,12 +35,13 @@ export async function append(
     const bytes = head.bytes + write.body!.length;
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     if (!fits(next)) return undefined;
-    const { room, topic, key, timestampMs, body, removed, defaults, madeAt } = write;
+    const { room, topic, key, timestampMs, body, removed, defaults, origin, madeAt } = write;
     const isHeld = madeAt && !isTrusted(app!, madeAt);
     head = isHeld ? withHeld(next, 1) : next;
     const stored = {
       ...{ room, topic, key, timestampMs, body, removed, sequence, outcome: undefined },
       ...(defaults && { defaults }),
+      ...(origin && { origin }),
       ...(madeAt && { madeAt }),
       ...(isHeld && { heldIn: head.hold!.id }),
     };

@@ -13,9 +13,11 @@ import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import { Timer } from '../timer.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import type { SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
 
@@ -45,14 +47,16 @@ export interface PublisherOptions {
 export type Release = (hasFailed?: boolean) => void;
 
 interface Queued extends UnstoredWrite {
-  /** Resolves when its schema has answered. */
-  checked?: Promise<void>;
+  /** Resolves when it may be stored. */
+  checked?: Promise<void> | undefined;
   release?: Release | undefined;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
 
 const BATCH_MAX = 500;
+/** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
+const PREDICTION_MS = 50;
 /** Ends the name under which a front keeps its drafts. */
 const DRAFTS = '-drafts';
 /** After a full quota the session gets these pauses to free space. */
@@ -87,12 +91,12 @@ export class Publisher {
    * The views show a write as soon as it is encoded, and the call of a mutation when its prediction has run. Writes are stored
    * in the order of the calls, however long that takes.
    */
-  publish(write: MaybePromise<NewWrite>, isCall = false): Promise<RoomWrite> {
+  publish(write: MaybePromise<NewWrite>, isCall = false, note?: SeenNote): Promise<RoomWrite> {
     const { unstored, lanes } = this.#mirror;
     if (write instanceof Promise) write.catch(() => {});
     const queued = this.#enqueue();
-    const show = (encoded: NewWrite): void => {
-      queued.write = this.#withAddress(encoded);
+    const show = (encoded: NewWrite): Promise<void> | undefined => {
+      queued.write = this.#withAddress(note?.(encoded) ?? encoded);
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
@@ -100,12 +104,13 @@ export class Publisher {
         checking: this.#checking.values().next().value,
       });
       unstored.show(queued);
+      return isCall && note ? this.#noteReads(queued, note) : undefined;
     };
     if (write instanceof Promise) {
       this.#checking.add(queued.number);
       queued.checked = write.then(show, (error) => this.#fail([queued], error));
     } else {
-      show(write);
+      queued.checked = show(write);
       for (const view of isCall ? [] : lanes.watchersOf(write)) view.showNow(queued.shown!);
     }
     return queued.stored;
@@ -216,6 +221,20 @@ export class Publisher {
 
   get #maxPending(): number {
     return this.#options.maxPending ?? 100_000;
+  }
+
+  async #noteReads(queued: Queued, note: SeenNote): Promise<void> {
+    const timer = new Timer(this.#options.clock);
+    await new Promise<unknown>((resolve) => {
+      timer.set(PREDICTION_MS, resolve as () => void);
+      this.#mirror.lanes
+        .rendered(queued.write!)
+        .then(() => {
+          queued.write = note(queued.write!, queued.sequence);
+        })
+        .then(resolve, resolve);
+    });
+    timer.clear();
   }
 
   #withAddress(write: NewWrite): NewWrite {

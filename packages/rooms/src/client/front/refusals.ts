@@ -173,7 +173,7 @@ export class Refusals {
       isKept: () => this.#isKept(write),
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {
-        const again = { ...write, timestampMs: clock.wallTimeMs() };
+        const again = { ...write, origin: undefined, timestampMs: clock.wallTimeMs() };
         const [resent] = (await publisher.replace(writer, sequence, [again])) ?? [];
         if (resent === undefined) throw new RangeError('the write was already discarded or resent');
         return resent;

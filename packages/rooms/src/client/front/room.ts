@@ -17,6 +17,7 @@ import type { Publisher } from './publisher.ts';
 import type { Refusals } from './refusals.ts';
 import { Replay } from './replay.ts';
 import { RowsStore } from './rows.ts';
+import { noteSeen } from './seen-rows.ts';
 import { TimelineStore, checkCount } from './timeline.ts';
 import { UnreadStore } from './unread.ts';
 import type { Wanted } from './wants.ts';
@@ -122,10 +123,10 @@ export class FrontRoom implements api.Room {
 
   /** @internal Keeps an `update` as a draft (`Publisher.draft`). */
   draft(topic: AnyTopic, key: string, fields: unknown): (() => void) | undefined {
-    return this.front.publisher.draft(() => ({
-      ...this.#placeIn(topic),
-      ...encodePatch(topic, key, fields),
-    }));
+    return this.front.publisher.draft(() => {
+      const write = { ...this.#placeIn(topic), ...encodePatch(topic, key, fields) };
+      return noteSeen(this.front, write)?.(write) ?? write;
+    });
   }
 
   async edit<V>(of: api.Writable<V>, message: Changed, value: V): Promise<api.RoomWrite> {
@@ -251,6 +252,7 @@ export class FrontRoom implements api.Room {
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...content })),
       isCall,
+      noteSeen(this.front, place),
     );
   }
 

@@ -1,6 +1,7 @@
+import { STAMPED_MIN } from '../../records/room-record.ts';
 import type { CopyChange, SeenUnread, Want } from '../link.ts';
 import { laneKeyOf, type CopiedRecord } from '../storage/format.ts';
-import { secondOf, type Reached } from '../undone.ts';
+import { boundOf, secondOf, type Reached } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 
 /** The oldest entry goes first. A router keeps far fewer pages to go back to. */
@@ -56,6 +57,7 @@ export class ShownOffsets {
   readonly #unread = new Map<string, SeenUnread>();
   readonly #corrections = new Map<string, Corrections>();
   readonly #reached = new Map<string, readonly Reached[]>();
+  readonly #viewed = new Map<string, Reached>();
 
   get(lane: Lane): number {
     return this.#byLane.get(laneKeyOf(lane)) ?? -1;
@@ -70,8 +72,19 @@ export class ShownOffsets {
     return this.#reached.get(laneKeyOf(lane)) ?? [];
   }
 
+  /** The latest state by its time, if the lane has a view. */
+  viewedIn(lane: Lane): Reached | undefined {
+    return this.#viewed.get(laneKeyOf(lane));
+  }
+
   /** A session of an earlier version tells only the offset. */
   reach(lane: Lane, offset: number, reached: Reached | undefined): void {
+    const viewed = this.viewedIn(lane);
+    if (reached && (viewed || reached.timestampMs >= STAMPED_MIN)) {
+      const isEarlier =
+        viewed && (boundOf(reached) - boundOf(viewed) || reached.offset - viewed.offset) < 0;
+      setLatest(this.#viewed, lane, isEarlier ? viewed : reached);
+    }
     let state = { timestampMs: 0, atMs: Infinity, ...reached, offset };
     const passes = (one: Reached, other: Reached): boolean =>
       one.atMs >= other.atMs &&

@@ -29,11 +29,11 @@ export abstract class View<V, Snapshot>
   /** As in `Want`. */
   emptySeed: Want<'rows'>['emptySeed'];
   store = new RecordStore<V>(this);
-  protected readonly topic: AnyTopic;
+  readonly topic: AnyTopic;
   marks: Marks = NO_MARKS;
   protected loading = NOT_READY;
   /** What the app sees. */
-  protected shown = { table: new Table<V>(), loading: NOT_READY };
+  shown = { table: new Table<V>(), loading: NOT_READY };
   /** Counts the writes of this tab until the next microtask, which tells what is left. */
   writesInRow = 0;
   /** Raise it to run all pending writes again. */

@@ -156,9 +156,9 @@ export class Sender {
       const { sequence, room, topic, removed, defaults, body, acceptedMs, origin } = write;
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
       const { isCancelled } = this.#outbox.pending.get(sequence) ?? write;
-      const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs, origin };
+      const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs };
       this.#server.send(
-        { type: 'write', sequence, room, topic, removed, defaults, ...flags },
+        { type: 'write', sequence, room, topic, removed, defaults, origin, ...flags },
         body,
       );
     }

@@ -37,6 +37,9 @@ export interface Basis {
   readonly isGuarded: boolean;
 }
 
+/** 'awaited': a page may still bring what is missing. */
+export type Presence = 'present' | 'awaited' | 'lost';
+
 /** What one decision about a write has touched. */
 export interface Touched {
   readonly written: readonly WrittenRow[];

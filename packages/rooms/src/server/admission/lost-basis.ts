@@ -1,6 +1,7 @@
 /**
  * A lost write must not land on older rows than those on which it was accepted, because a view may show these to more users.
  * So an accepted write gets its basis (basis.ts) as a proof. A lost one waits until that basis is back, or is refused.
+ * For writes without a proof, see seen-basis.ts.
  */
 import { PROOF_HEADER, parseRecordKey } from '../../records/keys.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -13,13 +14,15 @@ import {
   isGuardedRow,
   touchedBy,
   type Basis,
+  type Presence,
   type Touched,
   type WrittenRow,
 } from './basis.ts';
-import { waitForLostWrite } from './lost-waits.ts';
+import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Place } from './orphans.ts';
 import type { Prover } from './proofs.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
+import { hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import type { WritePlan } from './write-plan.ts';
 
@@ -34,6 +37,12 @@ const BASIS_LOST: Refused = {
     'the server has lost this write, and an earlier change that it depends on has not come back: other users might see it if it is written again',
 };
 
+const SEEN_LOST: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the server has lost changes on which this write may depend, as in a restore: other users might see it if it is written now',
+};
+
 const ROW_CHANGED: Refused = {
   errorName: 'Superseded',
   reason: 'the server has lost this write, and one of its rows has changed since',
@@ -46,10 +55,11 @@ export interface Based {
   readonly write: SentWrite;
   /** The rows that the decision has read. */
   readonly read: readonly LogRecord[];
+  /** That of the partition when the write arrived. */
+  readonly proofCount: number;
+  /** A restore has taken something that the write depends on. */
+  onUndone(): void;
 }
-
-/** 'awaited': a page may still bring what is missing. */
-type Presence = 'present' | 'awaited' | 'lost';
 
 /** A deletion shows nobody anything, and a call in a database does not run again. */
 export const hasBasis = (
@@ -72,12 +82,14 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   const basis = basisOf(touched, listedMax);
   if (write.call && write.acceptedMs && changesLaterRow(place, touched, write.acceptedMs))
     return ROW_CHANGED;
-  // A server of 0.3.0 has given no proof.
-  if (write.acceptedMs !== undefined && typeof write.origin === 'string') {
-    const first = openBasis(sender, write, write.origin);
+  if (write.acceptedMs !== undefined && hasProof(write)) {
+    const first = openBasis(sender, write, write.origin as string);
     const presence = first ? await presenceOf(it, first, basis, touched) : 'lost';
     if (presence === 'awaited') waitForLostWrite(sender, partition, write);
     if (presence !== 'present') return 'reason' in verdict ? verdict : BASIS_LOST;
+  } else if (write.origin !== undefined || write.acceptedMs !== undefined) {
+    const isMet = await meetsSeenRows(it, verdict, touched);
+    if (!isMet && !('reason' in verdict)) return SEEN_LOST;
   }
   if ('reason' in verdict) return verdict;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
@@ -86,6 +98,40 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   const proven = { ...last, headers: [...last.headers!, proof] };
   return { records: [...verdict.records.slice(0, -1), proven] };
 }
+
+/** Fails with `AwaitsLostWrite`. */
+async function meetsSeenRows(
+  { sender, partition, write, proofCount, onUndone }: Based,
+  verdict: Accepted | Prepared | Refused,
+  { written, rows, ancestors, isGuarded }: Touched,
+): Promise<boolean> {
+  const seen = seenBy(write);
+  const isRefused = 'reason' in verdict;
+  if (seen === undefined) return true;
+  // Such a write takes nothing from the row that it replaces.
+  const isWhole = 'headers' in verdict && !write.removed && isSame(verdict.value!, write.value!);
+  const needed = isWhole ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
+  const keys = [...ancestors, ...[...needed, ...(isWhole ? [] : written)].map(({ key }) => key!)];
+  const needs = {
+    partition,
+    proofCount,
+    write,
+    writer: sender.writer.key,
+    rows: needed,
+    isGuarded,
+  };
+  const presence = await presenceOfSeen({ ...needs, keys: isRefused ? undefined : keys }, seen);
+  if (presence === 'present') {
+    if (!isRefused) endWait(sender, partition, write);
+    return true;
+  }
+  onUndone();
+  if (presence === 'awaited') waitForLostWrite(sender, partition, write, seen[1]);
+  return false;
+}
+
+const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
+  one === other || (one.length === other.length && one.every((byte, at) => byte === other[at]));
 
 /** An earlier call could make public what a later write has put into a private row. */
 function changesLaterRow(place: Place, { written, rows }: Touched, acceptedMs: number): boolean {

@@ -22,23 +22,25 @@ const waitsByPartition = /*@__PURE__*/ new WeakMap<FollowedPartition, Map<string
 
 const nameOf = ({ writer }: Prover, { room }: SentWrite): string => `${writer.key}|${room}`;
 
-/** Throws `AwaitsLostWrite`, unless the page has waited long enough in this room. */
+/** Throws `AwaitsLostWrite`, unless the page has waited long enough in this room. A pending write brings the time of what it had seen. */
 export function waitForLostWrite(
   sender: Prover,
   partition: FollowedPartition,
   write: SentWrite,
+  seenMs = 0,
 ): void {
   const { clock } = sender.services;
   const waits = waitsByPartition.get(partition) ?? new Map<string, Wait>();
   waitsByPartition.set(partition, waits);
   const name = nameOf(sender, write);
+  const madeMs = write.acceptedMs ?? Math.min(seenMs, clock.wallTimeMs());
   let wait = waits.get(name);
-  // A write that was accepted after the start of the wait was lost in another restore.
-  if (wait === undefined || write.acceptedMs! > wait.wallMs) {
+  // A write from after the start of the wait has met another restore.
+  if (wait === undefined || (madeMs > wait.wallMs && write.sequence !== wait.sequence)) {
     wait = {
       sequence: write.sequence,
       sinceMs: clock.monotonicMs(),
-      wallMs: Math.max(clock.wallTimeMs(), write.acceptedMs!),
+      wallMs: Math.max(clock.wallTimeMs(), madeMs),
     };
     waits.set(name, wait);
     if (waits.size > WAITS_MAX) waits.delete(waits.keys().next().value!);

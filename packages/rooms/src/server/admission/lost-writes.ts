@@ -25,6 +25,7 @@ import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
+import { hasProof } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
 
@@ -131,8 +132,7 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   const verdict = await it.authorize();
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.
-  if (isRowAwaited && typeof it.write.origin !== 'string')
-    waitForLostWrite(it.sender, it.partition, it.write);
+  if (isRowAwaited && !hasProof(it.write)) waitForLostWrite(it.sender, it.partition, it.write);
   // Pages forget the writes of a deleted row, so a rule may miss the row that it would let this user delete.
   return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
 }

@@ -97,6 +97,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   #runner: CallRunner | undefined;
   #endReservation: (() => void) | undefined;
   #wasAsked = false;
+  #proofCount = 0;
 
   constructor(
     owner: WriteOwner,
@@ -150,6 +151,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (!partition.hasRows && (this.isRepeated || this.acceptedMs !== undefined))
       this.claim = claimOfResent(this, this);
     if (this.isRepeated && partition.hasRows && this.#mayLoseFields) this.leftOut = 'unknown';
+    if (this.#plan.topicHasViews && (this.origin ?? this.acceptedMs) !== undefined) {
+      this.#proofCount = partition.proofCount;
+      this.mayBeUndone = true;
+    }
+    if (partition.hasRows && this.acceptedMs !== undefined) this.isUndone = true;
     if (this.isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
     log.appender.submit(this);
   }
@@ -279,7 +285,9 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const verdict = await this.#authorizeAlone(row);
     const read = this.#runner?.read?.rows() ?? (row ? [row] : []);
     const [partition, plan] = [this.#partition, this.#plan];
-    return onItsBasis({ sender: this, partition, plan, write: this, read }, verdict);
+    const onUndone = (): void => void (this.isUndone = true);
+    const based = { sender: this, partition, plan, write: this, read, onUndone };
+    return onItsBasis({ ...based, proofCount: this.#proofCount }, verdict);
   }
 
   #authorizeAlone(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {

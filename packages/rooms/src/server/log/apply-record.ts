@@ -11,9 +11,10 @@ import {
   isOfPage,
   parseProof,
   producerKeyOf,
+  undoneWritesKeyOf,
   type LogRecord,
 } from './log-record.ts';
-import { resentVersionKeyOf, tagOf } from './row-versions.ts';
+import { resentTimeKeyOfRow, resentVersionKeyOf, tagOf } from './row-versions.ts';
 import { resultBytesOf, storedBytesOf } from './sizes.ts';
 
 /** Takes the records of rooms in the order of the log. */
@@ -31,7 +32,8 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
     else if (mark !== undefined) applyMark(state, record, hasRows);
     else {
       if (isRemembered && record.acceptedMs < record.timestampMs)
-        state.writes.add(room, resentVersionKeyOf(tagOf(record)), 0, offset);
+        for (const key of [resentVersionKeyOf(tagOf(record)), resentTimeKeyOfRow(record)])
+          state.writes.add(room, key, 0, offset);
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
       if (state.files) applyFiles(state, record, replaced);
       addContent(state, record);
@@ -84,6 +86,8 @@ function rememberNotes(writes: Pick<RoomStore['writes'], 'add'>, record: LogReco
     const first = { offset: record.firstOffset, timestampMs: record.acceptedMs };
     writes.add(room, firstPositionKeyOf(first), 0, offset);
   }
+  if (mark === 'refused' && record.writer && record.acceptedMs < record.timestampMs)
+    writes.add(room, undoneWritesKeyOf(record.writer), record.sequence, offset);
   const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
   if (awaited !== undefined)
     writes.add(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset);

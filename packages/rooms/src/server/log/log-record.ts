@@ -58,6 +58,9 @@ export const firstPositionKeyOf = ({ offset, timestampMs }: Position): string =>
   `\n${offset}@${timestampMs}`;
 export const earlyChangesKeyOf = (writerKey: string): string => `${writerKey}\t`;
 
+/** And under this one the writes of a writer that were refused because of a restore. */
+export const undoneWritesKeyOf = (writerKey: string): string => `${writerKey}\r`;
+
 /** In `REPLACES_HEADER` it stands for the record in front, whose offset was not known yet. */
 export const PRECEDING_EVENT = '^';
 

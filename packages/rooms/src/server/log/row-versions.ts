@@ -2,6 +2,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { utf8Encode } from '@odradek/protocol/utf8';
+import { hashOfText } from '../../records/digest.ts';
 import { isOfPage, type LogRecord } from './log-record.ts';
 
 export const TAG_BYTES = 6;
@@ -26,3 +27,10 @@ export const tagOf = (row: LogRecord): string =>
 
 /** Under this key the store's writes have a version that was sent again. No page's writer has one. */
 export const resentVersionKeyOf = (tag: string): string => `\n#${tag}`;
+
+/** And under this one by what a page knows of it. */
+export const resentTimeKeyOf = (keyHash: number, acceptedMs: number): string =>
+  `\n#${keyHash}@${acceptedMs}`;
+
+export const resentTimeKeyOfRow = ({ key, acceptedMs }: LogRecord): string =>
+  resentTimeKeyOf(hashOfText(key!), acceptedMs);

@@ -2,10 +2,11 @@
  * The writes of one writer to one room and topic. They are decided and appended in order. A write that has to wait holds
  * up only its lane.
  */
+import { RESTORED_HEADER } from '../../../records/keys.ts';
 import type { DelayName } from '../../../wire/messages.ts';
 import { assert } from '../../invariants.ts';
 import type { FollowedPartition } from '../followed-partition.ts';
-import type { LogRecord } from '../log-record.ts';
+import { textHeader, undoneWritesKeyOf, type LogRecord } from '../log-record.ts';
 import { SETTLED, andThen, retryPauseMs, type MaybePromise } from '../../waiting.ts';
 import type { WorkBudget } from '../../work-budget.ts';
 import type { Claim, RowQueues } from './row-queues.ts';
@@ -29,8 +30,18 @@ const REFUSED_EARLIER: Refused = {
   errorName: 'NotAllowed',
   reason: 'a server has refused this write before',
 };
+const UNDONE_EARLIER: Refused = {
+  errorName: 'Superseded',
+  reason: 'a server has refused this write before, after it had lost this write or an earlier one',
+};
 
 const REFUSAL_MARK: Accepted = { value: null, headers: [], mark: 'refused' };
+/** The time only has to be earlier than that of the mark. */
+const UNDONE_MARK: Accepted = {
+  value: null,
+  headers: [/*@__PURE__*/ textHeader(RESTORED_HEADER, '1')],
+  mark: 'refused',
+};
 
 export interface LaneOptions {
   readonly partition: FollowedPartition;
@@ -263,7 +274,7 @@ export class Lane {
     assert(this.#firstUndecided === write, 'writes are decided in their order');
     this.#firstUndecided = write.next;
     if ('marks' in decision) {
-      write.content = REFUSAL_MARK;
+      write.content = write.isUndone ? UNDONE_MARK : REFUSAL_MARK;
       write.markedRefusal = decision.marks;
       write.onMark?.();
     } else write.content = decision;
@@ -292,7 +303,8 @@ export class Lane {
     if (write.isRepeated || write.writer.mayBeRepeated || write.needsOwnId)
       return this.#decideRepeated(write, version);
     const verdict = this.#admit(write, version);
-    return wasSent ? andThen(verdict, true, concluded) : verdict;
+    if (wasSent) return andThen(verdict, true, concluded);
+    return write.mayBeUndone ? andThen(verdict, write, markedIfUndone) : verdict;
   }
 
   async #decideRepeated(write: Write, version: number): Promise<Decision> {
@@ -317,11 +329,26 @@ export class Lane {
       const loss = await write.whyLostOutside?.(undefined);
       return typeof loss === 'object' ? loss : REFUSED_EARLIER;
     }
+    if (earlier !== undefined) return this.#refuseAgain(write, version);
     const verdict = await this.#admit(write, version);
     const mayBeOnItsWay = write.wasSent || write.isRepeated || writer.mayBeRepeated;
-    if (earlier === undefined || verdict === undefined) return concluded(mayBeOnItsWay, verdict);
-    // The rules were asked only for the reason. To accept the write now would put it behind later ones.
-    return 'reason' in verdict ? verdict : REFUSED_EARLIER;
+    return concluded(mayBeOnItsWay || write.isUndone === true, verdict);
+  }
+
+  /** The rules are asked only for the reason. To accept the write now would put it behind later ones. */
+  async #refuseAgain(write: Write, version: number): Promise<Refused | undefined> {
+    const { room, writer, sequence } = write;
+    try {
+      const verdict = await this.#admit(write, version);
+      if (verdict === undefined || 'reason' in verdict) return verdict;
+    } catch (error) {
+      if (!(error instanceof AwaitsLostWrite)) throw error;
+      return UNDONE_EARLIER;
+    }
+    const noted = await this.#options.partition.ask(({ writes }) =>
+      writes.find(room, undoneWritesKeyOf(writer.key), sequence),
+    );
+    return typeof noted === 'object' ? UNDONE_EARLIER : REFUSED_EARLIER;
   }
 
   #admit(write: Write, version: number): MaybePromise<Verdict> {
@@ -373,6 +400,9 @@ export class Lane {
 /** If an earlier attempt may be on its way to the log, a refusal needs a mark: it takes that one's place, or comes too late. */
 const concluded = (mayBeOnItsWay: boolean, verdict: Verdict): Decision =>
   mayBeOnItsWay && verdict !== undefined && 'reason' in verdict ? { marks: verdict } : verdict;
+
+const markedIfUndone = (write: Write, verdict: Verdict): Decision =>
+  concluded(write.isUndone === true, verdict);
 
 function delayOf(error: unknown): DelayName {
   if (error instanceof OverRate) return 'RateLimited';

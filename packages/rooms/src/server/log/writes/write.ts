@@ -76,6 +76,10 @@ export abstract class Write {
   claim: string | undefined;
   /** Takes the place of its decision, unless the log has the write already. `decideAgain` must follow a change. */
   refusal: Refused | undefined;
+  /** Set once a restore is known to have taken the write, or what it depends on. Its refusal then leaves a mark that says so. */
+  declare isUndone?: true;
+  /** Whether its decision can find that out. */
+  declare mayBeUndone?: true;
 
   // The appender and the lane keep these.
   /** Undefined until the write is submitted. */

@@ -1,0 +1,73 @@
+/** Notes what the user sees as a write is made. The server needs it if a restore undoes that (server/admission/seen-basis.ts). */
+import { utf8Decode } from '@odradek/protocol/utf8';
+import { storedKeyOf } from '../../queries/tables.ts';
+import { hashOfText } from '../../records/digest.ts';
+import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
+import { SEEN_ROWS_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import type { NewWrite } from '../storage/format.ts';
+import { boundOf } from '../undone.ts';
+import type { Lane } from './lanes.ts';
+import type { RoomContext } from './lazy-store.ts';
+import { contentOf } from './messages.ts';
+import type { View } from './view.ts';
+
+/** Adds the `origin`. A call gets a more exact one with its `sequence`, when its prediction has run. */
+export type SeenNote = (write: NewWrite, sequence?: number) => NewWrite;
+
+function fieldsOf(row: Content | undefined): unknown[] {
+  try {
+    return Object.values(JSON.parse(utf8Decode(row!.value!)));
+  } catch {
+    return [];
+  }
+}
+
+/** Undefined unless the tab has shown rows of the lane under a view. */
+export function noteSeen(
+  { mirror, shownOffsets }: Pick<RoomContext, 'mirror' | 'shownOffsets'>,
+  lane: Lane,
+): SeenNote | undefined {
+  const views = [...mirror.lanes.watchersOf(lane)] as View<unknown, unknown>[];
+  const state =
+    shownOffsets.viewedIn(lane) ??
+    views
+      .map(({ seed }) => seed && { ...seed, ...seed.records.at(-1)! })
+      .find((it) => it && it.timestampMs >= STAMPED_MIN);
+  if (!state) return undefined;
+  const shown = views.map((view) => view.shown.table.entries);
+  const tables = ['', ...views.flatMap(({ topic }) => [...(topic.tables?.keys() ?? [])])];
+  return (write, sequence = 0) => {
+    const keys = new Set<string>();
+    const follow = (row: Content | undefined): void => {
+      for (const field of fieldsOf(row))
+        if (typeof field !== 'object')
+          for (const table of tables) keys.add(storedKeyOf(table, `${field}`));
+    };
+    let count = 0;
+    const rowsOf = (ids: Iterable<string>, onRow?: typeof follow): SeenRow[] => {
+      const rows: SeenRow[] = [];
+      for (const id of ids)
+        for (const entries of shown) {
+          const { confirmed, record } = entries.get(id) ?? {};
+          if (!(confirmed ?? record) || ++count > SEEN_ROWS_MAX) continue;
+          const { offset = -1, timestampMs = 0 } = confirmed ?? {};
+          const pending = record && record.offset < 0 ? (record.sequence ?? 0) : 0;
+          rows.push([hashOfText(id), offset, timestampMs, pending]);
+          onRow?.(record);
+        }
+      return rows;
+    };
+    const layers = views.flatMap(({ store }) => store.layers.get(sequence) ?? []);
+    // The number stands for a list of rows.
+    const ids = new Set(layers.flatMap(({ read }) => [...read]));
+    const read = ids.has(0) ? null : rowsOf(ids as Set<string>);
+    const isKnown = layers.some((it) => it.written.size + it.read.size) && count <= SEEN_ROWS_MAX;
+    const written = layers.flatMap((it) => [...it.written]);
+    for (const [key, row] of write.key ? [[write.key, contentOf(write)] as const] : written) {
+      keys.add(key);
+      follow(row);
+    }
+    const seen: Seen = [state.offset, boundOf(state), rowsOf(keys, follow), isKnown ? read : null];
+    return { ...write, origin: JSON.stringify(seen) };
+  };
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { hashOfText } from '../../records/digest.ts';
+import { seenBy } from './seen-basis.ts';
+import type { SentWrite } from './validate-form.ts';
+
+const read = (origin: string) => seenBy({ origin } as SentWrite);
+
+it('reads what the first pages that said so have stored', () => {
+  expect(read('[7,1767225600000,[[718772166,5,1767225599123,3]],null]')).toEqual([
+    7,
+    1_767_225_600_000,
+    [[hashOfText('a'), 5, 1_767_225_599_123, 3]],
+    null,
+  ]);
+});
+
+it.each([
+  '[',
+  '[]',
+  '[-2,0,[],null]',
+  '[0.5,0,[],null]',
+  '[1,"0",[],null]',
+  '[1,0,[[1,2,3]],null]',
+  '[1,0,[],[[1,1e300,0,0]]]',
+  `[1,0,[${Array(33).fill('[0,0,0,0]')}],null]`,
+])('ignores %s', (origin) => expect(read(origin)).toBeUndefined());

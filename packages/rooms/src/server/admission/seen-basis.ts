@@ -1,0 +1,83 @@
+/**
+ * A write without a proof (lost-basis.ts) must not land on rows that a restore has taken back behind what its user had seen. So
+ * its page names the versions that it had shown (wire/seen.ts). For a row that it does not name, any loss of what it had seen counts.
+ */
+import { hashOfText } from '../../records/digest.ts';
+import { SEEN_ROWS_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import { undoneWritesKeyOf, type LogRecord } from '../log/log-record.ts';
+import { resentTimeKeyOf } from '../log/row-versions.ts';
+import { isUndoneUpTo, isVersionUndone, type Claimed } from '../log/undone-states.ts';
+import type { Presence } from './basis.ts';
+import type { SentWrite } from './validate-form.ts';
+
+/** What the decision about a write depends on. */
+export interface Needs extends Omit<Claimed, 'boundMs'> {
+  readonly write: SentWrite;
+  /** A result of `writerKeyOf`. */
+  readonly writer: string;
+  readonly rows: readonly LogRecord[];
+  /** As in `Basis`. */
+  readonly isGuarded: boolean;
+  /** Also those of the rows that are missing. Undefined if the write is refused, which the loss of any row may have caused. */
+  readonly keys: readonly string[] | undefined;
+}
+
+/** The proof of a lost write is in base64. */
+export const hasProof = ({ origin }: SentWrite): boolean =>
+  typeof origin === 'string' && !origin.startsWith('[');
+
+const isRow = (row: unknown): boolean =>
+  Array.isArray(row) && row.length === 4 && row.every(Number.isFinite) && isOffset(row[1]);
+const isOffset = (offset: unknown): boolean =>
+  Number.isSafeInteger(offset) && (offset as number) >= -1;
+const isList = (rows: unknown): boolean =>
+  Array.isArray(rows) && rows.length <= SEEN_ROWS_MAX && rows.every(isRow);
+
+/** Undefined if the page has said nothing that can be read. Of a lost write, its first offset and time say a little. */
+export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
+  if (typeof origin !== 'string')
+    return acceptedMs === undefined
+      ? undefined
+      : [origin === undefined ? Number.MAX_SAFE_INTEGER : origin - 1, acceptedMs, [], null];
+  try {
+    const [offset, boundMs, named, read] = JSON.parse(origin) as Seen;
+    const isValid = isOffset(offset) && Number.isFinite(boundMs) && isList(named);
+    return isValid && isList(read ?? []) ? [offset, boundMs, named, read ?? null] : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence> {
+  const { partition, write, writer, rows, keys, isGuarded } = needs;
+  const [offset, boundMs, named, read] = seen;
+  const claimed = { ...needs, boundMs };
+  const hashes = keys && new Set(keys.map((key) => hashOfText(key)));
+  const present = new Map(rows.map((row) => [hashOfText(row.key!), row]));
+  const all = [...named.filter(([hash]) => hashes?.has(hash) ?? true), ...(read ?? [])];
+  // A row that is missing now may have had a view.
+  const listed = isGuarded ? all : all.filter(([hash]) => !present.has(hash));
+  const isNoted = (key: string, sequence: number): Promise<boolean> =>
+    partition.ask(({ writes }) => typeof writes.find(write.room, key, sequence) === 'object');
+
+  async function isBack([hash, offset, timestampMs]: SeenRow): Promise<boolean> {
+    const row = present.get(hash);
+    if (offset < 0 || (row?.offset === offset && row.timestampMs === timestampMs)) return true;
+    if (await isNoted(resentTimeKeyOf(hash, timestampMs), 0)) return true;
+    return !(await isVersionUndone(claimed, { offset, timestampMs }, row));
+  }
+
+  const isNamed = ([hash, row]: [number, LogRecord]): boolean =>
+    listed.some(
+      ([other, offset, , sequence]) =>
+        other === hash && (offset >= 0 || (row.writer === writer && row.sequence >= sequence)),
+    );
+
+  // The user had seen the effect of a pending write, which may have made the row private.
+  for (const [, , , sequence] of listed)
+    if (sequence > 0 && (await isNoted(undoneWritesKeyOf(writer), sequence))) return 'lost';
+  const lacksNames = (write.call !== undefined && read === null) || ![...present].every(isNamed);
+  if (isGuarded && lacksNames && keys && (await isUndoneUpTo(claimed, offset))) return 'lost';
+  for (const row of listed) if (!(await isBack(row))) return 'awaited';
+  return 'present';
+}

@@ -1,0 +1,24 @@
+/** What a tab had shown of a topic with a view when its user made a write. It travels as JSON in the write's `origin`. */
+
+/** A row that the tab had. The offset is -1 if it had it only from a pending write. */
+export type SeenRow = readonly [
+  keyHash: number,
+  offset: number,
+  timestampMs: number,
+  /** Of the last pending write that had changed it, or 0. */
+  sequence: number,
+];
+
+export type Seen = readonly [
+  /** How far the tab had come in the log. */
+  offset: number,
+  /** The time bound of that offset (client/undone.ts). */
+  boundMs: number,
+  /** The written rows, and those whose keys are in their fields, and so on. A page does not know which of them are parents. */
+  named: readonly SeenRow[],
+  /** The rows that the prediction of a call has read. Null if they are unknown. */
+  read: readonly SeenRow[] | null,
+];
+
+/** So many fit into an `origin`. */
+export const SEEN_ROWS_MAX = 32;

@@ -1,0 +1,238 @@
+/** Tests writes without a proof whose user had seen what a restore has undone. */
+import { Admin } from '@odradek/client';
+import type { RefusedWrite, Room } from '@odradek/rooms/client';
+import { query } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { whileStopped } from '../testing/backups.ts';
+import { watched } from '../testing/client-page.ts';
+import {
+  PATIENCE_MS,
+  SECRET,
+  SECRETS,
+  announce,
+  notes,
+  plain,
+  replies,
+  start,
+  tasks,
+} from '../testing/private-rows-world.ts';
+import { startClient } from '../workload/client-host.ts';
+
+const WRITES: typeof SECRETS = [
+  ...SECRETS,
+  ['a call that only reads the row', (room) => room.mutate(announce, SECRET)],
+];
+
+const showAll = (room: Room) => [tasks, notes, replies].map((it) => watched(room.rows(it)));
+const showQueries = (room: Room) =>
+  [tasks, notes, replies].map((it) => watched(query(room, it, { limit: 100 })));
+
+/** Bob's page shows the rows. A restore takes some seconds. */
+async function startShowing(show: typeof showAll | typeof showQueries = showAll) {
+  const it = await start();
+  const stores = show(it.bob.room);
+  await it.world.wait(5000);
+  async function restore(): Promise<void> {
+    for (const { page } of [it.ann, it.bob]) page.setOffline(true);
+    await it.world.wait(2000);
+    await it.restore();
+  }
+  async function hide(): Promise<void> {
+    await it.accepted(it.ann.room.update(tasks, 'a', { isPrivate: true }));
+    await it.world.wait(500);
+  }
+  return { ...it, stores, restore, hide };
+}
+
+describe.each([
+  ['tables', showAll],
+  ['queries', showQueries],
+])('a pending write of a page with %s', (_, show) => {
+  it.each(WRITES)(
+    'waits for the lost write that has made its row private: %s',
+    async (_, write) => {
+      const { run, ann, bob, shownTo, restore, hide } = await startShowing(show);
+      await hide();
+      await restore();
+      await run(write(bob.room));
+      await bob.comeBack();
+      expect(await shownTo('cat')).not.toContain(SECRET);
+      expect(bob.front.getSnapshot().pending).toBe(1);
+      await ann.comeBack();
+      expect([await shownTo('cat'), bob.front.getSnapshot().pending, bob.refusals()]).toEqual([
+        '[]',
+        0,
+        [],
+      ]);
+    },
+  );
+
+  it.each(WRITES)(
+    'goes through if the restore has only touched other rows: %s',
+    async (_, write) => {
+      const { world, run, onServer, bob, shownTo, restore } = await startShowing(show);
+      for (let n = 0; n < 50; n++)
+        await run(onServer().publish(tasks, { key: `other${n}`, value: {} }));
+      await world.wait(500);
+      await restore();
+      await run(write(bob.room));
+      await run(onServer().update(tasks, 'a', { title: 'changed since' }));
+      await bob.comeBack();
+      expect([await shownTo('cat'), bob.refusals()]).toEqual([expect.stringContaining(SECRET), []]);
+    },
+  );
+});
+
+describe('a write on a row that has lost its privacy', () => {
+  it.each(WRITES)(
+    'is refused, also after a reload and a refill of the log: %s',
+    async (_, write) => {
+      const { world, run, onServer, bob, shownTo, restore, hide, stores } = await startShowing();
+      await hide();
+      bob.page.setOffline(true);
+      await run(write(bob.room));
+      await restore();
+      for (const title of ['1', '2', '3']) await run(onServer().update(tasks, 'a', { title }));
+      for (const { stop } of stores) stop();
+      bob.page.crash();
+      await bob.page.lead();
+      await bob.comeBack(PATIENCE_MS);
+      expect(await shownTo('cat')).not.toContain(SECRET);
+      expect(bob.refusals()).toEqual(['Superseded']);
+
+      const refused: RefusedWrite[] = [];
+      bob.front.onRefused((it) => refused.push(it));
+      await world.wait(10);
+      await run(refused[0]!.resend().then((it) => it.settled()));
+      expect(await shownTo('cat')).toContain(SECRET);
+    },
+  );
+
+  it.each(WRITES)('is refused if the tab has stopped showing the row: %s', async (_, write) => {
+    const { world, run, bob, shownTo, restore, hide, stores } = await startShowing();
+    await hide();
+    for (const { stop } of stores) stop();
+    await world.wait(PATIENCE_MS);
+    await restore();
+    await run(write(bob.room));
+    await bob.comeBack();
+    expect([await shownTo('cat'), bob.refusals()]).toEqual([
+      expect.not.stringContaining(SECRET),
+      ['Superseded'],
+    ]);
+  });
+
+  it.each(WRITES)('waits if a server has accepted it without a proof: %s', async (_, write) => {
+    const { ann, bob, accepted, shownTo, restore, hide } = await startShowing();
+    bob.page.hiddenFields = ['proof'];
+    bob.page.setOffline(true);
+    await bob.comeBack();
+    await hide();
+    await accepted(write(bob.room));
+    const before = await shownTo('ann');
+    await restore();
+    await bob.comeBack();
+    expect(await shownTo('cat')).not.toContain(SECRET);
+    await ann.comeBack();
+    expect([await shownTo('ann'), await shownTo('cat'), bob.refusals()]).toEqual([
+      before,
+      '[]',
+      [],
+    ]);
+  });
+
+  it.each(WRITES)('is refused if it has no proof and names no rows: %s', async (_, write) => {
+    const { ann, bob, accepted, shownTo, restore } = await start();
+    bob.page.hiddenFields = ['proof'];
+    bob.page.setOffline(true);
+    await bob.comeBack();
+    await accepted(ann.room.update(tasks, 'a', { isPrivate: true }));
+    await accepted(write(bob.room));
+    await restore();
+    await bob.comeBack();
+    expect([await shownTo('cat'), bob.refusals()]).toEqual([
+      expect.not.stringContaining(SECRET),
+      ['Superseded'],
+    ]);
+  });
+
+  it.each(['pending', 'lost'])(
+    'is refused if it was made over an own %s write that is refused',
+    async (state) => {
+      const { world, run, onServer, ann, bob, accepted, shownTo, restore } = await startShowing(
+        state === 'lost' ? () => [] : showAll,
+      );
+      await accepted(ann.room.update(tasks, 'a', { title: 'lost' }));
+      await world.wait(500);
+      if (state === 'pending') bob.page.setOffline(true);
+      await run(bob.room.update(tasks, 'a', { isPrivate: true }));
+      await world.wait(500);
+      await restore();
+      showAll(bob.room);
+      await bob.comeBack();
+      expect(bob.room.rows(tasks).get('a')?.value).toEqual({ title: 'public', isPrivate: true });
+      await run(bob.room.update(tasks, 'a', { title: SECRET }));
+      await world.wait(PATIENCE_MS);
+      expect((await run(onServer().get(tasks, 'a')))?.value).toEqual({ title: 'public' });
+      expect(bob.refusals()).toEqual(['Superseded', 'Superseded']);
+
+      await accepted(bob.room.update(tasks, 'a', { title: 'seen in public' }));
+      expect(await shownTo('cat')).toContain('seen in public');
+    },
+  );
+});
+
+it('a pending update waits for its lost row', async () => {
+  const { world, run, ann, bob, accepted, shownTo, restore } = await startShowing();
+  await accepted(ann.room.publish(tasks, { key: 'b', value: {} }));
+  await world.wait(500);
+  await restore();
+  await run(bob.room.update(tasks, 'b', { title: 'second' }));
+  for (const user of [bob, ann]) await user.comeBack();
+  expect([await shownTo('cat'), bob.refusals()]).toEqual([expect.stringContaining('second'), []]);
+});
+
+it('pending writes that take nothing from lost ones go through at once', async () => {
+  const { run, bob, shownTo, restore, hide } = await startShowing();
+  await hide();
+  await restore();
+  await run(bob.room.publish(tasks, { key: 'a', value: { title: SECRET, isPrivate: true } }));
+  await run(bob.room.publish(tasks, { key: 'b', value: {} }));
+  await run(bob.room.update(tasks, 'b', { title: 'changed' }));
+  await run(bob.room.publish(notes, { key: 'child', value: { of: 'b' } }));
+  await bob.comeBack();
+  expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
+  expect(await shownTo('cat')).toBe('[{"title":"changed"},{"of":"b"}]');
+});
+
+it.each([true, false])(
+  'compaction does not pass for a restore (rows are shown: %s)',
+  async (isShown) => {
+    const { world, run, onServer, bob, shownTo, hide, stores } = await startShowing();
+    await hide();
+    for (const { stop } of isShown ? [] : stores) stop();
+    await world.wait(PATIENCE_MS);
+    bob.page.setOffline(true);
+    for (const [, write] of WRITES) await run(write(bob.room));
+    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+    await run(
+      admin.alterConfig({ topic: 'tasks' }, { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' }),
+    );
+    for (const title of ['1', '2', '3', '4']) {
+      await run(onServer().update(tasks, 'a', { title }));
+      await world.wait(10_000);
+    }
+    await whileStopped(world, async () => {});
+    await bob.comeBack();
+    expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
+    expect(await shownTo('ann')).toContain(SECRET);
+  },
+);
+
+it('a write to a topic without a view says nothing of what was seen', async () => {
+  const { world, bob, accepted } = await start();
+  watched(bob.room.rows(plain));
+  await world.wait(1000);
+  await accepted(bob.room.publish(plain, { key: 'a', value: {} }));
+  expect(bob.page.sent.filter((it) => 'origin' in it)).toEqual([]);
+});

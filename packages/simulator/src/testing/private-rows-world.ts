@@ -1,0 +1,123 @@
+/** An app in which Cat must not see private rows, with the pages of Ann and Bob, and a backup. */
+import { defineApp } from '@odradek/rooms/app';
+import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
+import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
+import { expect } from 'vitest';
+import { z } from 'zod';
+import { ROOM, startAttachments } from './attachment-world.ts';
+import { backUp } from './backups.ts';
+import { ClientPage } from './client-page.ts';
+
+type Row = { title?: string; isPrivate?: boolean; of?: string };
+
+export const SECRET = 'secret';
+const RETURN_MS = 5000;
+/** Longer than a lost write waits. */
+export const PATIENCE_MS = 70_000;
+
+export const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
+export const plain = topic<Row>('plain', { keep: 'latest', partitions: 1 });
+export const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+export const replies = table<Row>(tasks, 'replies', { indexes: { byNote: ['of'] } });
+const feed = table<Row>(tasks, 'feed');
+const options = { topic: tasks, args: z.string() };
+export const rename = mutation('rename', {
+  ...options,
+  run: (tx, title) => tx.update('a', { title }),
+});
+export const annotate = mutation('annotate', {
+  ...options,
+  run: (tx, title) => tx.table(notes).set('new', { of: 'a', title }),
+});
+export const announce = mutation('announce', {
+  ...options,
+  async run(tx, title) {
+    if (!(await tx.get('a'))?.isPrivate) await tx.table(feed).set('a', { title });
+  },
+});
+export const renameAfterMany = mutation('renameAfterMany', {
+  ...options,
+  async run(tx, title) {
+    for (let n = 0; n < 10; n++) await tx.get(`other${n}`);
+    await tx.update('a', { title });
+  },
+});
+
+export const share = mutation('share', {
+  topic: tasks,
+  run: (tx) => tx.update('a', { isPrivate: false }),
+});
+
+const allow = (): boolean => true;
+const app = defineApp({
+  topics: { tasks, plain, notes, replies, feed },
+  authenticate: (_, { token }) => ({ id: token! }),
+  rooms: {
+    'team/:id': {
+      read: allow,
+      write: { tasks: allow, plain: allow, notes: allow, replies: allow },
+      mutations: [rename, annotate, announce, renameAfterMany, share],
+      view: {
+        tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
+        notes: childOf(tasks, 'of'),
+        replies: childOf(notes, 'of'),
+      },
+    },
+  },
+});
+
+export async function start() {
+  const settings = { 'log.cleaner.backoff.ms': '1000' };
+  const { world, run, server } = await startAttachments(app, { settings });
+  const onServer = () => server().room(ROOM);
+
+  async function open(user: string) {
+    const page = new ClientPage(world, user);
+    const front = page.front();
+    const refused: RefusedWrite[] = [];
+    front.onRefused((write) => refused.push(write));
+    await page.lead();
+    return {
+      ...{ page, front, room: front.room(ROOM) },
+      kept: async () =>
+        (await run(page.storage.transact('read', (it) => it.list('kept')))).map(
+          (write) => write as { origin: string },
+        ),
+      refusals: () => refused.map((it) => it.errorName),
+      comeBack: (waitMs = RETURN_MS) => (page.setOffline(false), world.wait(waitMs)),
+    };
+  }
+
+  async function accepted(write: Promise<RoomWrite>): Promise<void> {
+    expect(await run(write.then((it) => it.settled()))).toMatchObject({ state: 'sent' });
+    await world.wait(10);
+  }
+
+  const shownTo = async (id: string): Promise<string> => {
+    const all = [tasks, notes, replies, feed].map((it) => onServer().read(it, { user: { id } }));
+    return JSON.stringify((await run(Promise.all(all))).flat().map(({ value }) => value));
+  };
+
+  await run(onServer().publish(tasks, { key: 'a', value: { title: 'public' } }));
+  await run(onServer().publish(notes, { key: 'old', value: { of: 'a' } }));
+  const [ann, bob] = [await open('ann'), await open('bob')];
+  const restoreLog = await backUp(world);
+  async function restore(): Promise<void> {
+    for (const { page } of [ann, bob]) page.setOffline(true);
+    await restoreLog();
+  }
+  return { world, run, onServer, ann, bob, accepted, shownTo, restore };
+}
+
+export type User = Awaited<ReturnType<typeof start>>['bob'];
+
+export const SECRETS: [string, (room: User['room']) => Promise<RoomWrite>][] = [
+  ['an update', (room) => room.update(tasks, 'a', { title: SECRET })],
+  ['a child', (room) => room.publish(notes, { key: 'new', value: { of: 'a', title: SECRET } })],
+  [
+    'a grandchild',
+    (room) => room.publish(replies, { key: 'r', value: { of: 'old', title: SECRET } }),
+  ],
+  ['a call that changes the row', (room) => room.mutate(rename, SECRET)],
+  ['a call that adds a child', (room) => room.mutate(annotate, SECRET)],
+];
