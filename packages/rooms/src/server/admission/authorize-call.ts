@@ -1,7 +1,7 @@
 /** What only a page's call of a mutation has to pass: the versions, the room's list, the rate and the quotas. */
 import { withVersion } from '@odradek/client/versions';
 import { resultBytesOf } from '../log/sizes.ts';
-import type { CallRunner, CallVerdict } from './mutations/call-runner.ts';
+import type { Calling, CallRunner, CallVerdict } from './mutations/call-runner.ts';
 import type { ReadRows } from './mutations/read-rows.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { ServerOutdated, type Refused, type Write } from '../log/writes/write.ts';
@@ -15,7 +15,8 @@ import { refused, type SentWrite } from './validate-form.ts';
 const READS_PER_RECORD = 16;
 
 export type CallSender = Sender &
-  Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'>;
+  Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'> &
+  Pick<Calling, 'keysProof'>;
 
 /**
  * For a user who may read the room, unless `forbidden` is set for a call in a database. `runner` is undefined if the app
@@ -46,6 +47,7 @@ export async function authorizeCall(
     return await runner.decide({
       ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
+      keysProof: sender.keysProof,
       forbidden,
       hasEnded: () => sender.hasEnded,
       admitFiles: (files) => reserveSpace(sender, room, author!, [], 0, files),

@@ -1,4 +1,4 @@
-/** The keys of a table's events. They lie in the order of the log, if each is made in the turn of its room. */
+/** The keys of a table's events. They lie in the order of the log, if each is made in the turn of its room and no restore loses it. */
 import {
   EVENT_KEY,
   EVENT_KEYS_END,
@@ -16,20 +16,24 @@ const HASH_DIGITS = 7;
 const NUMBER_DIGITS = 2;
 const KEYS_SEARCHED_MAX = 16;
 
+/** For each table, the number with which the keys of one write begin. */
+export type EventKeyStarts = Map<string, number>;
+
 /**
  * The result takes the name of a table within its topic, and the number of an event within the write, from 0 to 1,295.
  *
  * A key begins with the end of the log. Imported events keep their keys, which may come from a longer log. In a table that
  * has such keys, a new one continues from the last of them. So the result throws while the store cannot be read.
+ * It adds to `starts` the tables that this lacks.
  */
 export function eventKeysOf(
   partition: Pick<FollowedPartition, 'nextOffset' | 'askNow'>,
   room: string,
   { writer, sequence }: Pick<Write, 'writer' | 'sequence'>,
+  starts: EventKeyStarts = new Map(),
 ): (table: string, number: number) => string {
   // Two servers can decide at the same end of the log.
   const hash = sortableNumber(hashOfText(`${writer.key}:${sequence}`), HASH_DIGITS);
-  const starts = new Map<string, number>();
   return (table, number) => {
     if (!starts.has(table)) {
       const end = partition.nextOffset;

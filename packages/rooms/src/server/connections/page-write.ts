@@ -8,6 +8,7 @@ import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
 import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
+import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
@@ -64,6 +65,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   readonly defaults: SentWrite['defaults'];
   readonly acceptedMs: SentWrite['acceptedMs'];
   readonly origin: SentWrite['origin'];
+  /** Only a lost call gets the property. */
+  declare readonly keysProof: string | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -129,6 +132,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (headers.length === 0) return;
     for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
     this.call = callOf(content);
+    if (this.call && acceptedMs && typeof this.origin === 'string')
+      [this.origin, this.keysProof] = splitOrigin(this.origin);
     this.target = targetIn(content);
     if (this.target) this.headers = headers.slice(1).filter(({ key }) => key !== EDITED_HEADER);
   }

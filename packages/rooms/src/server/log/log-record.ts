@@ -235,7 +235,8 @@ export class LogRecord implements RoomRecord {
         (this.group ??= {}).source = parseSource(utf8Decode(value));
       else if (name === TABLE_HEADER && value) (this.group ??= {}).table = utf8Decode(value);
       else if (name === FIRST_OFFSET_HEADER && value) this.firstOffset = Number(utf8Decode(value));
-      else if (name === PROOF_HEADER && value) this.proof = utf8Decode(value);
+      // A call can have two: that of its events' keys, and then that of its basis.
+      else if (name === PROOF_HEADER && value) this.proof = utf8Decode(value) + (this.proof ?? '');
       else if (name === REPLACES_HEADER && value && utf8Decode(value) === PRECEDING_EVENT)
         (others ??= []).push(textHeader(name, `${this.offset - 1}@${this.timestampMs}`));
       else (others ??= []).push(header);

@@ -4,6 +4,7 @@ import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
 import { splitName } from '../../../queries/tables.ts';
+import { PROOF_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { failureOf, guardedRun, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
@@ -12,6 +13,7 @@ import { CallFailures, isOutage } from '../../failure-policy.ts';
 import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { logIdOf } from '../../log/log-id.ts';
+import { textHeader } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
@@ -24,7 +26,8 @@ import {
   type Refused,
   type Write,
 } from '../../log/writes/write.ts';
-import { eventKeysOf } from '../event-keys.ts';
+import { KEYS_UNPROVEN, proofOfKeys, provenKeys } from '../event-key-proofs.ts';
+import { eventKeysOf, type EventKeyStarts } from '../event-keys.ts';
 import { authorizeFiles, type FileCaller } from '../files/authorize-files.ts';
 import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.ts';
 import type { FileGrowth } from '../metering.ts';
@@ -46,6 +49,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
+  /** Of a lost call that had appended events: a result of `proofOfKeys`. */
+  readonly keysProof?: string | undefined;
   /** Refuses a call in a database, unless an earlier attempt has committed. */
   readonly forbidden?: Refused | undefined;
   /** Whether the write has its outcome, or is cancelled. */
@@ -106,11 +111,16 @@ export class CallRunner {
     const read = (this.read = new ReadRows(app, this.#partition, room, links));
     const params = app.rulesOf(room)?.params ?? {};
     this.#hasAppended = false;
+    const prover = { services: this.#services, writer: calling.writer };
+    const name = { topic: mutation.topic.name, room, sequence: calling.sequence };
+    const starts: EventKeyStarts | undefined =
+      calling.keysProof === undefined ? new Map() : provenKeys(prover, name, calling.keysProof);
+    if (starts === undefined) return KEYS_UNPROVEN;
     let eventKeys: ReturnType<typeof eventKeysOf> | undefined;
     const storeErrors: unknown[] = [];
     const eventKeyOf = (number: number, table: string): string => {
       this.#hasAppended = true;
-      eventKeys ??= eventKeysOf(this.#partition, room, calling);
+      eventKeys ??= eventKeysOf(this.#partition, room, calling, starts);
       try {
         return eventKeys(splitName(table)[1], number);
       } catch (error) {
@@ -189,7 +199,10 @@ export class CallRunner {
     if (full !== undefined && changed.some(({ value }) => value !== null)) return full;
     const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
-    return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result)) };
+    // Only a page sends a call again.
+    const needsProof = starts.size > 0 && calling.allowance !== undefined;
+    const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
+    return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result), proof) };
   }
 
   #authorizeFiles(

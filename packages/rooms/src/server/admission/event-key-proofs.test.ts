@@ -1,0 +1,40 @@
+import { expect, it } from 'vitest';
+import { proofOfKeys, provenKeys, splitOrigin } from './event-key-proofs.ts';
+import type { Prover } from './proofs.ts';
+
+const proverOf = (key = 'ann|w', secret = 'secret') =>
+  ({ services: { logs: { secret } }, writer: { key } }) as Prover;
+const call = { topic: 'book', room: 'class/1', sequence: 7 };
+const starts = new Map([
+  ['comments', 100],
+  ['audit.log', 2 ** 40],
+]);
+const proof = proofOfKeys(proverOf(), call, starts);
+
+it('gives the numbers back to the same call', () => {
+  expect(provenKeys(proverOf(), call, proof)).toEqual(starts);
+});
+
+it('lets no page choose a key, or use that of another call', () => {
+  expect([
+    provenKeys(proverOf(), call, proof.replace('=2s', '=2r')),
+    provenKeys(proverOf(), call, '!'),
+    provenKeys(proverOf(), { ...call, sequence: 8 }, proof),
+    provenKeys(proverOf(), { ...call, room: 'class/2' }, proof),
+    provenKeys(proverOf('bob|w'), call, proof),
+    provenKeys(proverOf('ann|w', 'other'), call, proof),
+  ]).toEqual(Array(6).fill(undefined));
+});
+
+it('follows the proof of a basis, and does not look like that of an edit', () => {
+  expect([`a+/b${proof}`, proof, 'a+/b'].map(splitOrigin)).toEqual([
+    ['a+/b', proof],
+    [undefined, proof],
+    ['a+/b', undefined],
+  ]);
+  expect(proof).not.toContain(':');
+});
+
+it('writes format 1, which devices have stored', () => {
+  expect(proof).toMatchInlineSnapshot(`"!comments=2s,audit.log=e13wu1og!55b22f078b29cff39970bbf0"`);
+});
