@@ -9,9 +9,11 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
+import type { Timer } from '../timer.ts';
 import { reachedOf } from '../undone.ts';
 import { CopyViews, type CopyState, type ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
+import { checkForErasures } from './erasure-check.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
@@ -59,6 +61,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
   #following: OpenRequest | undefined;
+  #erasureCheck: Timer | undefined;
   #live: CopyHead['live'];
   /** As in `CopyState`. */
   #discardedAt = -1;
@@ -188,6 +191,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stop();
     this.save();
     this.phase = 'closed';
+    this.#erasureCheck?.clear();
     this.context.cache.release(this.key);
   }
 
@@ -422,6 +426,15 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.failure = failureOf(failure);
     this.phase = 'behind';
     this.tell();
+    if (this.#erasureCheck?.isSet || !this.position) return;
+    this.#erasureCheck = checkForErasures(this.context, this.name, {
+      position: () => (this.failure && this.room.isOpen ? this.position : undefined),
+      onErased: () => {
+        this.stop();
+        this.receive({ type: 'reset', id: 0, cause: 'behind', hides: true }, new Uint8Array());
+        this.follow();
+      },
+    });
   }
 
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }, seed?: Seed): CopiedRecord[] {

@@ -1,0 +1,70 @@
+/** Tests that an erasure reaches an open tab whose reads the server refuses since a deploy. */
+import { defineApp } from '@odradek/rooms/app';
+import { query, table, topic } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+
+const ESSAY = 'my essay';
+const CHECKED_MS = 20_000;
+
+type Essay = { text: string; points: number };
+const book = topic<Essay>('book', { keep: 'latest', partitions: 1 });
+const chat = topic<Essay>('chat', { keep: 'forever', partitions: 1 });
+const essays = table<Essay>(book, 'essays', { indexes: { byPoints: ['points'] } });
+const unindexed = table<Essay>(book, 'essays');
+
+const appOf = (topics: Parameters<typeof defineApp>[0]['topics']) =>
+  defineApp({
+    topics,
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      'team/:id': {
+        read: () => true,
+        write: Object.fromEntries(Object.keys(topics).map((name) => [name, () => true])),
+      },
+    },
+  });
+
+type Room = ReturnType<ReturnType<ClientPage['front']>['room']>;
+const byPoints = (room: Room) => query(room, essays, { index: 'byPoints' });
+
+describe.each([
+  ['a query without its index', { book, chat, essays: unindexed }, byPoints],
+  ['a query without its table', { book, chat }, byPoints],
+  ['rows without their table', { book, chat }, (room: Room) => room.rows(essays)],
+  ['rows without their topic', { chat }, (room: Room) => room.rows(essays)],
+  ['a timeline without its topic', { book, essays }, (room: Room) => room.timeline(chat)],
+])('%s', (_, deployed, open) => {
+  it.each(['erased author', 'deleted room'])('loses the records of the %s', async (what) => {
+    const { world, run, server, restart } = await startAttachments(appOf({ book, chat, essays }));
+    const [pupil, parent] = [new ClientPage(world, 'pupil'), new ClientPage(world, 'parent')];
+    const room = pupil.front().room(ROOM);
+    const snapshot = watched<{ error?: unknown }>(open(parent.front().room(ROOM)));
+    const shown = () =>
+      JSON.stringify(snapshot(), (_, it) => (it instanceof Map ? [...it.values()] : it));
+    await pupil.lead();
+    await parent.lead();
+    const value = { text: ESSAY, points: 1 };
+    for (const write of [room.publish(essays, { key: 'a', value }), room.publish(chat, { value })])
+      await run((await run(write)).settled());
+    await world.wait(1000);
+
+    await restart(appOf(deployed));
+    await world.wait(4 * CHECKED_MS);
+    expect(snapshot().error).toBeDefined();
+    expect(shown()).toContain(ESSAY);
+
+    await run<unknown>(
+      what === 'erased author' ? server().eraseAuthor('pupil') : server().room(ROOM).delete(),
+    );
+    await world.wait(CHECKED_MS);
+    expect(shown()).not.toContain(ESSAY);
+    expect(snapshot().error).toBeDefined();
+
+    await restart(appOf({ book, chat, essays }));
+    await world.wait(4 * CHECKED_MS);
+    expect(snapshot().error).toBeUndefined();
+    expect(shown()).not.toContain(ESSAY);
+  });
+});
