@@ -4,9 +4,14 @@
  */
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { Table as Described } from '../../../queries/api.ts';
-import { wholeTable, type Selection } from '../../../queries/selection.ts';
-import { tableOfKey } from '../../../queries/tables.ts';
-import { nameOf } from '../../../queries/virtual-topic.ts';
+import {
+  needsValues,
+  selectionOf,
+  wholeTable,
+  type Selection,
+} from '../../../queries/selection.ts';
+import { keyInTable, tableOfKey } from '../../../queries/tables.ts';
+import { chainIn, nameOf } from '../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../api.ts';
 import { OfferingCopy } from '../../session/offering-copy.ts';
 import { withRowCopy } from '../../session/row-copy.ts';
@@ -45,6 +50,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   /** The searches for the rows that predictions lack, by name, each with its release. */
   readonly #sought = new Map<string, () => void>();
   #isLacking = false;
+  /** The pending updates of rows that the tab lacks, although the server may have them. */
+  readonly #blindUpdates = new Set<Layer>();
   /** How often a call has needed rows for which the device was still being searched. */
   #misses = 0;
   readonly #lastPredictions: LastPredictions;
@@ -131,6 +138,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     const { key, sequence, outcome } = layer.write;
     const { floors } = this.answers;
     const misses = this.#misses;
+    if (layer.write.removed && this.store.layers.get(sequence) === layer)
+      this.#seekRow(layer, below);
     return whenKnown(super.run(layer, below, this), (written) => {
       // The layer of a preview is not one of the store's.
       if (key === null && this.store.layers.get(sequence) === layer) {
@@ -144,6 +153,24 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
       // The storage may be behind the tab, and then takes an old write for one that has yet to come back.
       return new Map([...written].filter(([id]) => !floors.isAbove(id, outcome.offset)));
     });
+  }
+
+  #seekRow(update: Layer, below: Below): void {
+    const key = update.write.key!;
+    const table = this.tableOf(key);
+    const isLacking = table && !below.get(key) && !this.has(key);
+    if (isLacking && !this.need(selectionOf(table, { key: keyInTable(key) })))
+      this.#blindUpdates.add(update);
+    else this.#blindUpdates.delete(update);
+  }
+
+  /** Whether an update may move a row into a selection, and the page can neither predict that nor ask the server. */
+  mayGainRow(selection: Selection): boolean {
+    if (this.#blindUpdates.size === 0 || this.room.status().connection !== 'offline') return false;
+    const isOfTable = ({ write }: Layer): boolean => tableOfKey(write.key) === selection.table;
+    return (
+      !!chainIn(selection) || (needsValues(selection) && [...this.#blindUpdates].some(isOfTable))
+    );
   }
 
   /** Each reader decodes the rows that it shows, with its own description. */
@@ -210,6 +237,8 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
     return () => {
       report();
       if (this.store.layers.size === 0) this.#endSearches();
+      for (const it of this.#blindUpdates)
+        if (this.store.layers.get(it.write.sequence) !== it) this.#blindUpdates.delete(it);
       this.known = known;
       return true;
     };
@@ -218,6 +247,7 @@ export class HeldRows extends RowsStore<unknown> implements Holdings {
   protected override clear(): void {
     super.clear();
     this.#endSearches();
+    this.#blindUpdates.clear();
     this.answers.clear();
     this.known = new Map();
     this.#indexes = new LocalIndexes();

@@ -83,6 +83,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
   #previewed: unknown;
   /** Whether its answer may be from a server that cannot read the rows of this page's version, or has other fields in them. */
   #isOfOtherVersion = false;
+  /** As in `HeldRows`. */
+  #mayGainRow = false;
   readonly #status: Room;
   /** Without fields it is the name of the table. */
   readonly #indexName: string;
@@ -124,6 +126,9 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       this.room.outdated(error.reason, this.#indexName);
     else if (rank === Infinity) this.room.served(this.#indexName);
     this.#checkVersions(rank === Infinity);
+    const mayGainRow = this.held.mayGainRow(this.selection);
+    if (mayGainRow !== this.#mayGainRow) this.composedFor = null;
+    this.#mayGainRow = mayGainRow;
     const isAnswered = completeAtMs !== undefined;
     // A restore may have undone what it has shown, and no later answer need ever reach that offset.
     if (rank === Infinity && answers.floors.restoredAt !== undefined && !this.beginning)
@@ -146,7 +151,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
       progress,
       completeAtMs: this.largestAnswer()?.loading.completeAtMs,
       ...content,
-      ...(this.#isOfOtherVersion && 'isComplete' in content && { isComplete: false }),
+      ...((this.#isOfOtherVersion || mayGainRow) &&
+        'isComplete' in content && { isComplete: false }),
     } as Snapshot;
     for (const field in next) if (next[field] !== before[field]) this.shown = next;
     return this.shown === before ? undefined : () => this.changed();
