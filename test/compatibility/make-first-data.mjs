@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|long-texts|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|long-texts|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -271,6 +271,29 @@ const MAKERS = {
       await orders.get(bus, '1').ask({ type: 'pay' }, { idempotencyKey: 'first' });
       await durable('order', machine, { ...options, version: 2 }).get(bus, '2').send({ type: 'pay' });
       await running.settled();
+      await running.close();
+      await bus.close();
+    `);
+    return broker.kill();
+  },
+
+  /** The order 1 is in a state whose `after` has fired, and whose child was stopped. */
+  async 'actor-starts'() {
+    const broker = await startBroker(checkout, 'transaction.state.log.num.partitions=1');
+    await runProgram(`
+      import { durable, host } from '@odradek/actors';
+      import { connect } from '@odradek/client';
+      import { createMachine, setup, stopChild } from 'xstate';
+      import { createClientHost } from './packages/node/src/client-host.ts';
+      const bus = await connect({ host: createClientHost(), brokers: '${broker.kafka}' });
+      const orders = durable('order', setup({ actors: { parcel: createMachine({}) } }).createMachine({
+        id: 'order',
+        invoke: { id: 'parcel', src: 'parcel' },
+        after: { 1000: { actions: stopChild('parcel') } },
+      }), { partitions: 1 });
+      const running = await host(bus, [orders], { isAlone: true });
+      await orders.get(bus, '1').ask({ type: 'place' });
+      await running.advanceTime(1000);
       await running.close();
       await bus.close();
     `);

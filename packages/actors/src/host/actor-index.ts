@@ -11,6 +11,8 @@ export interface Progress {
   readonly revision: number;
   /** The last event that was taken. It tells a copy of the topic of events from a new topic. */
   readonly lastEvent?: { readonly offset: number; readonly timestampMs: number } | undefined;
+  /** The `startsOf` of the kind, once all actors have been fitted to it. */
+  readonly reviewed?: number | undefined;
 }
 
 export class ActorIndex {

@@ -10,6 +10,7 @@ import { HostGroup } from './host-group.ts';
 import { Lanes } from './lanes.ts';
 import { PartitionRunner } from './partition-runner.ts';
 import { endsOf, type Rest } from './rest.ts';
+import { startsOf } from './review.ts';
 
 const MEMORY_BYTES = 64 * 1024 * 1024;
 const IDLE_MS = 60_000;
@@ -108,7 +109,13 @@ export class KindHost {
       return undefined;
     const dueMs = Math.min(...runners.map(({ nextDueMs }) => nextDueMs));
     const hasWaiting = runners.some((runner) => runner.describe().actorsWaiting > 0);
-    return { ends, dueMs: dueMs === Infinity ? null : dueMs, ...(hasWaiting && { hasWaiting }) };
+    const starts = startsOf(this.#context.kind);
+    return {
+      ends,
+      dueMs: dueMs === Infinity ? null : dueMs,
+      starts,
+      ...(hasWaiting && { hasWaiting }),
+    };
   }
 
   async #ends(): Promise<readonly number[]> {

@@ -9,6 +9,7 @@ import type { Durable } from '../kind.ts';
 import type { HostBus, HostOptions } from './api.ts';
 import { startHost, type Host } from './host.ts';
 import { endsOf, type Rest } from './rest.ts';
+import { startsOf } from './review.ts';
 
 export type { Durable, Rest };
 
@@ -73,7 +74,8 @@ export class OnDemandHost {
     const { cluster } = this.#bus;
     const signal = this.#waiting;
     const earlier = this.#earlier;
-    if (earlier === undefined || earlier.hasWaiting) return signal.abort(undefined);
+    if (earlier === undefined || earlier.hasWaiting || earlier.starts !== startsOf(this.#kind))
+      return signal.abort(undefined);
     const lane = cluster.newLane('resting actors');
     const ranges = earlier.ends.map((from, partition) => ({ partition, from, until: Infinity }));
     const topic = this.#kind.topics.events.name;

@@ -10,6 +10,8 @@ export interface Rest {
   readonly dueMs: number | null;
   /** Actors wait for another version, which the next start may have. */
   readonly hasWaiting?: true;
+  /** The `startsOf` of the kind. With another one, the actors may have something to do. */
+  readonly starts?: number | undefined;
 }
 
 export async function endsOf(

@@ -6,6 +6,7 @@ import type { AnyEventObject } from 'xstate';
 import { ActorError } from '../errors.ts';
 import { COMMANDS, readEvent, type Create } from '../records/events.ts';
 import { REJECT, type Effect } from '../step/effect.ts';
+import { isStart } from '../step/late-starts.ts';
 import type { Input, Signal } from '../step/live-actor.ts';
 import type { Resident, Saved } from '../step/resident.ts';
 import { KEYS_MAX, entryOf, isFull, withEntry, withoutExpired } from '../step/taken-keys.ts';
@@ -48,8 +49,9 @@ export class Steps {
     if (type === COMMANDS.read) return this.#answer(actor, arrival);
     if (type === COMMANDS.remove) return this.#remove(actor, arrival);
     const reason = actor.whyUnable(actor.waiting?.events[0]?.[2] ?? arrival.version);
+    // The event may be for a child that a deployment has added, and that is due first.
     if (reason === undefined && actor.waiting === undefined)
-      return this.#apply(actor, arrival, event);
+      return isStart(actor.live?.timers.next) ? 'later' : this.#apply(actor, arrival, event);
     const occasion: Occasion = { cause: 'event', type, arrival, sender: arrival.author };
     this.#bear(actor, occasion);
     if (reason !== undefined) this.#block(actor, reason);

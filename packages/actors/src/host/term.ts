@@ -11,6 +11,7 @@ import type { KindContext } from './context.ts';
 import { Inbox, type Arrival } from './inbox.ts';
 import { PartitionGate } from './lanes.ts';
 import { Residents } from './residents.ts';
+import { batchesOf, startsOf } from './review.ts';
 import { Schedule } from './schedule.ts';
 import { StateLog } from './state-log.ts';
 import { Steps, type Outcome } from './steps.ts';
@@ -53,6 +54,9 @@ export class Term {
   readonly #gate: PartitionGate;
   /** The ids of the actors that this host cannot run. */
   readonly #blocked = new Set<string>();
+  readonly #starts: number | undefined;
+  /** Set until all actors have been looked at. */
+  #unreviewed: ReturnType<typeof batchesOf> | undefined;
   readonly #signals = new Set<Signal>();
   /** Signals take turns with events and timers, so that neither can starve the other. */
   #isSignalNext = true;
@@ -101,6 +105,9 @@ export class Term {
     this.#inbox = inbox;
     this.#residents = new Residents(context, log, { kind, inspect, gate, onSignal, report });
     this.#schedule = new Schedule(log.index.due);
+    this.#starts = startsOf(kind);
+    const isReviewed = this.#starts === undefined || this.#starts === log.index.progress.reviewed;
+    if (!isReviewed && this.actors > 0) this.#unreviewed = batchesOf(log.index);
     stopping.addEventListener('abort', this.wake);
   }
 
@@ -141,6 +148,8 @@ export class Term {
     while (!this.#stopping.aborted) {
       const nowMs = this.#nowMs();
       if (this.#nextWork(nowMs) !== undefined) await this.#takeTurn();
+      else if (this.#unreviewed && this.nextDueMs > nowMs && !this.#inbox.hasBacklog)
+        await this.#review();
       else if (this.nextDueMs > nowMs || this.#inbox.hasBacklog) await this.#wait();
       else await this.#inbox.findEnd(nowMs, this.#stopping);
       this.#residents.evict(clock.monotonicMs());
@@ -156,6 +165,26 @@ export class Term {
     this.#residents.close();
     this.#log.close();
     await this.#inbox.close();
+  }
+
+  /** Makes the next few actors due. That stores only those which have something to start. */
+  async #review(): Promise<void> {
+    const { cluster, report } = this.#context;
+    const ids = this.#unreviewed!.next().value;
+    if (ids === undefined) {
+      this.#unreviewed = undefined;
+      return this.#store(this.#newTurn());
+    }
+    await this.#residents.load(ids);
+    for (const id of ids)
+      try {
+        const actor = this.#residents.get(id)!;
+        if (actor.isActive) this.#schedule.set(id, 0);
+        this.#residents.release(actor, cluster.host.clock.monotonicMs());
+      } catch (error) {
+        // A damaged record must not stop the others.
+        report(error);
+      }
   }
 
   /** Only signals get steps now, and the promises that these invoke are left to the next host. */
@@ -309,7 +338,8 @@ export class Term {
   async #store({ changed, outgoing, revision, steps, lastStep }: Turn): Promise<void> {
     const lessons = this.#lessons;
     const { topicId: eventsTopicId, offset: eventOffset, lastEvent } = this.#inbox;
-    const progress = { eventsTopicId, eventOffset, revision, lastEvent };
+    const reviewed = this.#unreviewed ? undefined : this.#starts;
+    const progress = { eventsTopicId, eventOffset, revision, lastEvent, reviewed };
     try {
       await this.#log.store([...changed], outgoing, progress);
     } catch (error) {

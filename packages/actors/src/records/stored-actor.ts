@@ -83,12 +83,23 @@ export interface EndedActor {
   readonly snapshot: unknown;
 }
 
+/** What the active states of one machine have started, apart from the timers that run. */
+export interface Begun {
+  readonly path: Path;
+  /** The events of the `after`s that have no timer any more. */
+  readonly passed?: readonly string[] | undefined;
+  /** The ids of the `invoke`s, whether their children run or not. */
+  readonly invoked?: readonly string[] | undefined;
+}
+
 export interface MachineState {
   readonly version: number;
   readonly snapshot: SavedSnapshot;
   /** The earliest first. */
   readonly timers?: readonly StoredTimer[] | undefined;
   readonly effects?: readonly StoredEffect[] | undefined;
+  /** Only earlier releases leave it out. */
+  readonly begun?: readonly Begun[] | undefined;
   readonly finishedMs?: number | undefined;
   readonly ended?: readonly EndedActor[] | undefined;
   /** Whether any value is a `StoredRef`. */

@@ -5,7 +5,8 @@ import type { StoredEffect } from '../records/stored-actor.ts';
 import { Effect, type Gate } from './effect.ts';
 import { nameOf } from './persist.ts';
 import { policyOf } from './policy.ts';
-import { actorAt, isMachine, isRunning, type InnerActor, type Paths } from './tree.ts';
+import { heirAt, type Heir } from './timer-succession.ts';
+import { isMachine, isRunning, type InnerActor, type Paths } from './tree.ts';
 
 /** Of the messages that an actor keeps for operators. */
 const ERRORS_MAX = 20;
@@ -99,9 +100,9 @@ export class Effects {
     return stored.length > 0 ? stored : undefined;
   }
 
-  restore(root: AnyActorRef, stored: readonly StoredEffect[]): void {
+  restore(root: Heir, stored: readonly StoredEffect[]): void {
     for (const each of stored) {
-      const actor = actorAt(root, each.path);
+      const actor = heirAt(root, each.path)?.actor;
       if (actor !== undefined) this.#effects.get(actor)?.restore(each);
     }
   }

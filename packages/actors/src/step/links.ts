@@ -61,7 +61,7 @@ function endedActor({ id, src, snapshot }: EndedActor, parent: InnerActor): Inne
   return actor;
 }
 
-function logicOf({ logic }: InnerActor, src = ''): AnyActorLogic | undefined {
+export function logicOf({ logic }: InnerActor, src = ''): AnyActorLogic | undefined {
   if (!isMachine(logic)) return undefined;
   const [, index, state] = /^xstate\.invoke\.(\d+)\.(.*)/.exec(src) ?? [];
   if (state === undefined) return logic.implementations.actors[src] as AnyActorLogic | undefined;

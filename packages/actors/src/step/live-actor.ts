@@ -8,10 +8,12 @@ import { ActorError } from '../errors.ts';
 import { Reference, roomOf, type Creation, type DurableRef } from '../records/address.ts';
 import { checkEvent, withCreation } from '../records/events.ts';
 import { stringify, type Substitute } from '../records/json.ts';
-import type { MachineState, Path } from '../records/stored-actor.ts';
+import type { MachineState, Path, RecentEvent } from '../records/stored-actor.ts';
 import { REJECT, type Effect, type Gate } from './effect.ts';
 import { Effects } from './effects.ts';
+import { attachChildren, missingAfters, passedOf, pastsOf } from './entries.ts';
 import { Family } from './family.ts';
+import { begunOf, dropNeedlessStarts, isStart, planStart, start } from './late-starts.ts';
 import { OUTLET, type Outlet, type Publication } from './outlet.ts';
 import { persisted } from './persist.ts';
 import { restore, versionOf, type Inspect } from './restore.ts';
@@ -95,13 +97,14 @@ export class LiveActor {
     born: string,
     state: MachineState | null,
     creation?: Creation,
+    recent: readonly RecentEvent[] = [],
   ) {
     const { kind, inspect } = surroundings;
     this.#surroundings = surroundings;
     this.address = new Reference(kind.name, id);
     this.born = born;
     this.effects = new Effects(kind, surroundings.gate);
-    const isMigrated = state?.timers !== undefined && state.version < versionOf(kind);
+    const isMigrated = state !== null && state.version < versionOf(kind);
     const former = isMigrated ? outlineOf(state.snapshot) : undefined;
     this.#root = restore(kind, id, state, inspect, creation) as unknown as InnerActor;
     this.#family = new Family(this.#root);
@@ -111,9 +114,17 @@ export class LiveActor {
     this.#root.subscribe({ error: ignore });
     if (state === null) return;
     this.#phase = 'restoring';
-    this.timers.restore({ actor: this.#root, former }, state.timers ?? []);
+    const heir = { actor: this.#root, former };
+    const pasts = pastsOf(heir, state.begun, recent);
+    this.timers.restore(heir, state.timers ?? [], (actor) => passedOf(actor, pasts.get(actor)!));
     this.#root.start();
-    this.effects.restore(this.#root, state.effects ?? []);
+    this.effects.restore(heir, state.effects ?? []);
+    // Last, because the stored paths have the former ids of children.
+    for (const [actor, past] of pasts) {
+      const afters = missingAfters(actor, past, (type) => this.timers.runs(actor, type));
+      for (const it of [...attachChildren(actor, past), ...afters])
+        planStart(this.timers, actor, it);
+    }
     this.finishedMs = state.finishedMs;
     this.#phase = 'waiting';
   }
@@ -157,10 +168,12 @@ export class LiveActor {
     const { timers, effects, finishedMs } = this;
     const { kind } = this.#surroundings;
     const paths = this.#family.forgetFinished(finishedChildren);
+    dropNeedlessStarts(timers);
     return {
       version: versionOf(kind),
       ...persisted(this.#root, paths, timers.isEmpty ? undefined : timers.save(paths)),
       effects: effects.save(paths),
+      begun: begunOf(paths, timers),
       finishedMs,
       isPrivate: kind.options.view && true,
     };
@@ -245,8 +258,15 @@ export class LiveActor {
       return input.event && target && this.#system._relay(undefined, target, input.event);
     }
     if (input.cause === 'timer') this.timers.fire(input.timer);
+    if (input.cause === 'timer' && isStart(input.timer)) return this.#startLate(input.timer);
     const { source, target, event } = input.cause === 'timer' ? input.timer : input.signal;
     this.#system._relay(source, target, event);
+  }
+
+  #startLate(timer: Timer): void {
+    const problem = start(timer);
+    if (problem !== undefined)
+      this.#surroundings.report(new ActorError(`in ${roomOf(this.address)}, ${problem}`));
   }
 
   #count(): void {

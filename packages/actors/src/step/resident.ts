@@ -67,6 +67,13 @@ export class Resident {
     return this.#state !== NO_STATE;
   }
 
+  /** Whether it has begun and not finished, and no newer host has stored it. */
+  get isActive(): boolean {
+    return (
+      this.hasState && !this.#isFinished && this.#version <= versionOf(this.#surroundings.kind)
+    );
+  }
+
   /** When a host that takes over has to load the actor. */
   get dueMs(): number {
     return this.waiting === undefined ? Math.min(this.#timerMs, this.#effectsDueMs) : 0;
@@ -111,7 +118,14 @@ export class Resident {
   awaken(creation?: Creation): LiveActor {
     if (this.live !== undefined) return this.live;
     const state = this.hasState ? this.#parsed() : null;
-    this.live = new LiveActor(this.#surroundings, this.id, this.born!, state, creation);
+    this.live = new LiveActor(
+      this.#surroundings,
+      this.id,
+      this.born!,
+      state,
+      creation,
+      this.#recent,
+    );
     if (state === null) return this.live;
     // A deployment may have changed the timers and the effects.
     const isMigrated = state.version < versionOf(this.#surroundings.kind);

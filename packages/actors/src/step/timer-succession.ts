@@ -8,7 +8,7 @@ import { ActorError } from '../errors.ts';
 import type { Path, SavedSnapshot, StoredTimer } from '../records/stored-actor.ts';
 import { childrenOf, isMachine, type InnerActor } from './tree.ts';
 
-const AFTER = 'xstate.after.';
+export const AFTER = 'xstate.after.';
 
 type After = AnyStateNode['after'][number];
 
@@ -69,17 +69,20 @@ export const isAfter = ({ event }: StoredTimer): boolean => event.type.startsWit
 
 /**
  * Takes the running `after` timers of one actor, the earliest first, and returns what each becomes. One is left out if the
- * machine has no use for it any more. Throws if it is not clear where one belongs.
+ * machine has no use for it any more. None goes to an `after` that has `passed`. Throws if it is not clear where one belongs.
  */
 export function successorsOf(
   timers: readonly StoredTimer[],
   { actor, former }: Heir,
+  passed: ReadonlySet<string>,
 ): ReadonlyMap<StoredTimer, StoredTimer> {
   const successors = new Map<StoredTimer, StoredTimer>();
   if (!isMachine((actor as InnerActor).logic)) return successors;
   const snapshot = actor.getSnapshot() as AnyMachineSnapshot;
   const active = snapshot._nodes.flatMap(({ after }) => after);
-  const free = new Map(active.map((it) => [it.eventType, it]));
+  const free = new Map(
+    active.filter((it) => !passed.has(it.eventType)).map((it) => [it.eventType, it]),
+  );
   const give = (timer: StoredTimer, { eventType: type }: After, dueMs: number): void => {
     free.delete(type);
     successors.set(timer, { ...timer, id: type, event: { type }, dueMs });
@@ -117,7 +120,7 @@ export function successorsOf(
   return successors;
 }
 
-function isIn(value: StateValue | undefined, [key, ...rest]: readonly string[]): boolean {
+export function isIn(value: StateValue | undefined, [key, ...rest]: readonly string[]): boolean {
   if (key === undefined) return true;
   if (typeof value !== 'object') return value === key && rest.length === 0;
   return key in value && isIn(value[key], rest);

@@ -26,6 +26,15 @@ export class Timers {
     return this.#timers.find(({ isSetAside }) => !isSetAside);
   }
 
+  some(test: (timer: Timer) => boolean): boolean {
+    return this.#timers.some(test);
+  }
+
+  /** Whether the `after` with this event has a timer. */
+  runs(actor: AnyActorRef, type: string): boolean {
+    return this.some(({ source, event }) => source === actor && event.type === type);
+  }
+
   add(timer: Timer): void {
     this.#shadow(timer);
     const before = this.#timers.findLastIndex(({ dueMs }) => dueMs <= timer.dueMs);
@@ -77,13 +86,17 @@ export class Timers {
   }
 
   /** Throws if the timers do not fit the machine. */
-  restore(root: Heir, stored: readonly StoredTimer[]): void {
+  restore(
+    root: Heir,
+    stored: readonly StoredTimer[],
+    passedOf: (actor: AnyActorRef) => ReadonlySet<string>,
+  ): void {
     const successors = new Map<string, ReturnType<typeof successorsOf>>();
     const successorOf = (timer: StoredTimer, source: Heir): StoredTimer | undefined => {
       const key = timer.from.join();
       if (!successors.has(key)) {
         const own = stored.filter((it) => isAfter(it) && it.from.join() === key);
-        successors.set(key, successorsOf(own, source));
+        successors.set(key, successorsOf(own, source, passedOf(source.actor)));
       }
       return successors.get(key)!.get(timer);
     };

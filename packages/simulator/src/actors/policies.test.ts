@@ -437,9 +437,11 @@ describe('a running timer', () => {
   );
 
   it('ends with its `after`', async () => {
-    const to = machineOf({ open: {} }, { after: { 1: '.over' } });
+    const to = machineOf({ open: {} }, { after: { [20 * MINUTE_MS]: '.over' } });
     const { after, errors } = await deploy(waiting, to, rename);
-    expect([(await after(30)).value, errors]).toEqual(['open', []]);
+    // The timer of the root counts from the deployment.
+    expect((await after(19)).value).toBe('open');
+    expect([(await after(2)).value, errors]).toEqual(['over', []]);
   });
 
   it('follows a renamed child', async () => {
