@@ -64,3 +64,41 @@ it('actors of format 2 have their keys, references and attempts, and the events 
   await running.advanceTime(2e13);
   expect([attempts, errors]).toEqual([[2], []]);
 });
+
+it('actors of format 3 know what has had its run, and start the rest', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('actor-starts-c200e8e9'), folder.path);
+  await using broker = await startTestBroker({ dataDir: folder.path });
+  const errors: unknown[] = [];
+  await using bus = await broker.connect({ onError: (error) => errors.push(error) });
+  const fired: number[] = [];
+  const machine = setup({ actors: { parcel: createMachine({}) } }).createMachine({
+    id: 'order',
+    invoke: ['parcel', 'added'].map((id) => ({ id, src: 'parcel' as const })),
+    after: { 1000: { actions: () => fired.push(1000) }, 2000: { actions: () => fired.push(2000) } },
+  });
+  const orders = durable('order', machine, { partitions: 1 });
+  await using running = await host(bus, [orders], { isAlone: true });
+  await running.advanceTime(5000);
+  const { children } = await orders.get(bus, '1').load();
+  expect([Object.keys(children), fired, errors]).toEqual([['added'], [2000], []]);
+});
+
+it('actors of format 2 start a new `after`, and report an `invoke` that may have been stopped', async () => {
+  await using folder = await temporaryFolder();
+  await unpack(await storedData('actor-calls-22282533'), folder.path);
+  await using broker = await startTestBroker({ dataDir: folder.path });
+  const errors: unknown[] = [];
+  await using bus = await broker.connect({ onError: (error) => errors.push(error) });
+  const actors = { charge: fromPromise(async () => {}), parcel: createMachine({}) };
+  const paying = { invoke: { id: 'added', src: 'parcel' }, after: { 1000: 'late' } } as const;
+  const machine = setup({ actors }).createMachine({
+    initial: 'open',
+    states: { open: {}, paying, late: {} },
+  });
+  const orders = durable('order', machine, { partitions: 1, version: 2, migrate: (it) => it });
+  await using running = await host(bus, [orders], { isAlone: true });
+  await running.advanceTime(5000);
+  expect((await orders.get(bus, '1').load()).value).toBe('late');
+  expect(errors.map(String)).toEqual([expect.stringContaining('`invoke` added is not running')]);
+});
