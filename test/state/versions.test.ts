@@ -1,10 +1,12 @@
 /** Tests collections whose topic has a second version. A value that is lifted twice or never has the wrong price. */
-import { createCollection } from '@tanstack/db';
+import { createCollection, createLiveQueryCollection, gt } from '@tanstack/db';
+import type { LogFields, Logger } from '@odradek/ports';
 import { topicCollection } from '@odradek/state/tanstack-db';
 import { expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
 import { quietLogger } from '../support/broker-logs.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 interface Item {
   id: string;
@@ -58,5 +60,48 @@ it.each([
     const again = await open();
     await expect.poll(() => again.get('a')).toMatchObject({ name: 'green tea', cents: 200 });
     expect(again.get('a')).not.toHaveProperty('euros');
+  },
+);
+
+it.each([
+  ['eager', 'newer', 'PageOutdated'],
+  ['on-demand', 'newer', 'PageOutdated'],
+  ['eager', 'rolled back', 'ServerOutdated'],
+  ['on-demand', 'rolled back', 'ServerOutdated'],
+] as const)(
+  'an old %s collection that lacks a newer row, on a %s server, causes %s',
+  async (syncMode, server, sign) => {
+    await using folder = await temporaryFolder();
+    const first = topic<string, Item>('items', rows);
+    const errors: { errorName?: string }[] = [];
+    // A client of `connectAs` reports to the log.
+    const warn = (_: string, fields?: LogFields): void =>
+      void errors.push(Object(fields?.['error']));
+    const logger: Logger = { debug() {}, info() {}, warn, error: warn, child: () => logger };
+    const options = { dataDir: folder.path, logger };
+    {
+      await using newer = await startBroker({ app, ...options });
+      await newer.room('shop').publish('items', { key: 'a', value: { id: 'a', cents: 200 } });
+    }
+    const earlier = defineApp({
+      topics: [first],
+      authenticate: () => undefined,
+      rooms: { shop: { read: () => true } },
+    });
+    await using broker = await startBroker({
+      app: server === 'rolled back' ? earlier : app,
+      ...options,
+    });
+    await using bus = await broker.connectAs({ id: 'ann' });
+    const items = createCollection(
+      topicCollection({ topic: first, getKey: ({ id }: Item) => id, bus, room: 'shop', syncMode }),
+    );
+    const dear = createLiveQueryCollection((q) =>
+      q.from({ items }).where((it) => gt(it.items.euros, 1)),
+    );
+    onTestFinished(() => dear.cleanup().then(() => items.cleanup()));
+    await dear.preload();
+    await expect.poll(() => errors.flatMap(({ errorName }) => errorName ?? [])).toEqual([sign]);
+    expect([dear.size, !!bus.getSnapshot().outdated]).toEqual([0, sign === 'PageOutdated']);
   },
 );

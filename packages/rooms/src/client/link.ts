@@ -207,6 +207,8 @@ export interface CopyChange {
   readonly deletedAt?: number;
   /** One of the stored rows has changed since, and the device does not know how. */
   readonly lacksRow?: boolean | undefined;
+  /** As in the `source` of a `CopyHead`. */
+  readonly versions?: LaterVersions | undefined;
   /** The rows of a copy that is not live are known to have stayed the same up to this offset. */
   readonly heardOffset?: number | undefined;
   /** Whether a view decides which of these rows the user sees. A session of an earlier version does not tell. */

@@ -1,4 +1,6 @@
 /** Each reader must be right, or say that it is not, if the page or the server cannot read a row of a newer version. */
+import { Producer } from '@odradek/client';
+import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
 import type { Room } from '@odradek/rooms/client';
 import {
@@ -22,6 +24,7 @@ import {
 import { describe, expect, it } from 'vitest';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import { startClient } from '../workload/client-host.ts';
 
 type Item = { n: number; text: string; of?: string };
 
@@ -156,6 +159,20 @@ const READERS: Reader[] = [
   ['a timeline', '1,2', (room, { feed }) => room.timeline(feed)],
 ];
 
+function tabOf(page: ClientPage, readers: readonly Reader[], release: Release) {
+  const errors: { errorName?: string }[] = [];
+  const front = page.front({
+    onError: (error) => [errors, page.errors].forEach((it) => it.push(error as Error)),
+  });
+  const room = front.room(ROOM);
+  const snapshots = readers.map(([, , storeOf]) => watched(storeOf(room, release)));
+  const signs = (): string[] => [
+    ...(front.getSnapshot().outdated ? ['outdated'] : []),
+    ...errors.flatMap(({ errorName }) => (errorName === 'ServerOutdated' ? errorName : [])),
+  ];
+  return { front, room, snapshots, signs };
+}
+
 async function start(isRolledBack: boolean, hasView: boolean) {
   const old = releaseOf(1, hasView);
   const newer = releaseOf(2, hasView);
@@ -182,15 +199,17 @@ async function start(isRolledBack: boolean, hasView: boolean) {
   }
 
   /** A tab of the old release, with a session of its own. */
-  async function open(readers: readonly Reader[], page = new ClientPage(world, 'bob')) {
+  async function open(
+    readers: readonly Reader[],
+    page = new ClientPage(world, 'bob'),
+    release = old,
+  ) {
     if (page.session) page.crash();
-    const front = page.front();
-    const room = front.room(ROOM);
-    const snapshots = readers.map(([, , storeOf]) => watched(storeOf(room, old)));
+    const { front, room, snapshots, signs } = tabOf(page, readers, release);
     await page.lead();
     const faults = (): string[] =>
       readers.flatMap((reader, at) => faultsOf(reader, snapshots[at]!() as Snapshot));
-    return { page, front, room, snapshots, faults };
+    return { page, front, room, snapshots, faults, signs };
   }
 
   const settle = () => world.wait(3000);
@@ -250,6 +269,32 @@ describe.each([
     await settle();
     const found = others.flatMap(([reader, snapshot]) => faultsOf(reader, snapshot() as Snapshot));
     expect({ ...faults, 'from whole tables': found }).toEqual({ 'from whole tables': [] });
+  });
+
+  it('a tab with an incomplete answer has a sign, which is all that a collection gets', async () => {
+    const { deploy, open, settle } = await start(isRolledBack, hasView);
+    const silent: string[] = [];
+    async function check(when: string, pages: readonly ClientPage[] = [], act = settle) {
+      const tabs = [];
+      for (const [at, reader] of READERS.entries()) tabs.push(await open([reader], pages[at]));
+      await settle();
+      await act();
+      await settle();
+      for (const [at, { snapshots, signs }] of tabs.entries())
+        if (!isComplete(snapshots[0]!() as Snapshot) && signs().length === 0)
+          silent.push(`${when}: ${READERS[at]![0]}`);
+      return tabs.map(({ page }) => page);
+    }
+    await check('open before the deploy', [], deploy);
+    const pages = await check('opened afterwards');
+    const second = pages.map((page, at) => tabOf(page, [READERS[at]!], releaseOf(1, hasView)));
+    await settle();
+    for (const [at, { snapshots, signs }] of second.entries())
+      if (!isComplete(snapshots[0]!() as Snapshot) && signs().length === 0)
+        silent.push(`in a second tab: ${READERS[at]![0]}`);
+    for (const page of pages) page.setOffline(true);
+    await check('reloaded offline', pages);
+    expect(silent).toEqual([]);
   });
 
   it('no preloaded answer does so, nor the store that takes over', async () => {
@@ -385,17 +430,112 @@ it.each([false, true])(
   },
 );
 
+const BY_FIELDS: Reader[] = [
+  ['totals', '', (room, { plain }) => totals(room, plain, { by: 'text', sum: ['n'] })],
+  ['a filter', '', (room, { plain }) => ask(room, plain, { filter: { text: 'old', n: 1 } })],
+];
+const CONVERTS = { convert: { n: (n: number) => 100 * n } };
+
+const statesOf = ({ snapshots, signs }: Pick<ReturnType<typeof tabOf>, 'snapshots' | 'signs'>) => [
+  ...snapshots.map((it) => isComplete(it() as Snapshot)),
+  ...signs(),
+];
+
 it.each([
-  ['adds a field', { add: { extra: 0 } }, true],
-  ['renames a field', { rename: { text: 'title' } }, false],
-  ['converts a field', { convert: { n: (n: number) => 100 * n } }, false],
-])('an old tab knows whether a server that %s understands it', async (_, changes, isRight) => {
+  ['adds a field', { add: { extra: 0 } }, [true, true]],
+  ['renames a field', { rename: { text: 'title' } }, [false, false, 'outdated']],
+  ['converts a field', CONVERTS, [false, false, 'outdated']],
+])('an old tab knows whether a server that %s understands it', async (_, changes, expected) => {
   const { open, settle, restart, old } = await start(false, false);
-  const { snapshots } = await open([
-    ['totals', '', (room) => totals(room, old.plain, { by: 'text', sum: ['n'] })],
-    ['a filter', '', (room) => ask(room, old.plain, { filter: { text: 'old', n: 1 } })],
-  ]);
+  const tab = await open(BY_FIELDS);
   await restart(releaseOf(2, false, changes).app);
   await settle();
-  expect(snapshots.map((it) => isComplete(it() as Snapshot))).toEqual([isRight, isRight]);
+  expect(statesOf(tab)).toEqual(expected);
+  tab.page.setOffline(true);
+  const reloaded = await open(BY_FIELDS, tab.page);
+  await settle();
+  expect(statesOf(reloaded)).toEqual(expected);
+  await restart(old.app);
+  tab.page.setOffline(false);
+  await settle();
+  expect(statesOf(reloaded)).toEqual([true, true]);
+});
+
+it('a newer tab knows that an old server may misunderstand its fields', async () => {
+  const { open, settle, restart } = await start(false, false);
+  const newer = releaseOf(2, false, CONVERTS);
+  const tab = await open(BY_FIELDS, undefined, newer);
+  await settle();
+  expect(statesOf(tab)).toEqual([false, false, 'ServerOutdated']);
+  tab.page.setOffline(true);
+  const reloaded = await open(BY_FIELDS, tab.page, newer);
+  await settle();
+  expect(statesOf(reloaded)).toEqual([false, false, 'ServerOutdated']);
+  await restart(newer.app);
+  tab.page.setOffline(false);
+  const fresh = await open(BY_FIELDS, tab.page, newer);
+  await settle();
+  expect(statesOf(fresh)).toEqual([true, true]);
+});
+
+describe.each(['plain', 'tasks', 'notes'] as const)('a loop over %s, under a view', (name) => {
+  function follow(room: Room, of: Release['tasks'], from: unknown = 'earliest') {
+    const rows = new Map<string, number>();
+    const state = { rows, last: undefined as unknown, error: undefined as string | undefined };
+    async function loop(): Promise<void> {
+      for await (const message of room.follow(of, { from } as never)) {
+        const { key, value } = message as { key: string; value: Item | null };
+        if (value) rows.set(key, value.n);
+        else rows.delete(key);
+        state.last = message;
+      }
+    }
+    loop().catch(({ errorName }: { errorName: string }) => (state.error = errorName));
+    return state;
+  }
+
+  it.each(['earliest', 'a position'])(
+    'from %s says that it passes over newer rows, and gets them later',
+    async (from) => {
+      const { deploy, open, settle, restart, run, server, old, newer } = await start(true, true);
+      const first = follow((await open([])).room, old[name]);
+      await settle();
+      const position = from === 'earliest' ? from : first.last;
+      await deploy();
+      await run(
+        server()
+          .room(ROOM)
+          .publish(old[name], { key: 'd', value: { n: 5, text: '', of: 'a' } }),
+      );
+      const tabs = [await open([]), await open([], undefined, newer)];
+      const loops = [old, newer].map((it, at) => follow(tabs[at]!.room, it[name], position));
+      await settle();
+      expect(tabs.map((it) => it.signs())).toEqual([['ServerOutdated'], ['ServerOutdated']]);
+      expect(loops.map(({ rows }) => [rows.get('b'), rows.get('d')])).toEqual([
+        [undefined, 5],
+        [undefined, 5],
+      ]);
+      await restart(newer.app);
+      await settle();
+      expect([loops[0]!.error, loops[1]!.rows.get('b')]).toEqual(['PageOutdated', 2]);
+    },
+  );
+
+  it('says so too if a newer server writes the row while it is live', async () => {
+    const { world, open, settle, run, old } = await start(true, true);
+    const tab = await open([]);
+    follow(tab.room, old[name]);
+    await settle();
+    expect(tab.signs()).toEqual([]);
+    const { cluster } = startClient(world.environment, 'newer', 'newer');
+    const [topicName, key] = name === 'notes' ? ['tasks', '\x1fnotes\x1fb'] : [name, 'b'];
+    const record = {
+      key: utf8Encode(`${ROOM}|${key}`),
+      value: utf8Encode(JSON.stringify({ n: 2, text: '', of: 'a' })),
+      headers: [{ key: 'odradek.version', value: utf8Encode('2') }],
+    };
+    await run(new Producer(cluster).send(topicName, record));
+    await settle();
+    expect(tab.signs()).toEqual(['ServerOutdated']);
+  });
 });

@@ -100,6 +100,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       served,
       isAhead: (topic) => versions.isAhead(topic),
       isReshaped: (topic) => versions.isReshaped(topic),
+      misreads: (...all) => versions.misreads(...all),
       noteNewer: (topic) => versions.noteNewer(topic),
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
@@ -227,10 +228,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #reportIfAhead(topic: AnyTopic): void {
-    if (this.#versions.isAhead(topic))
-      this.#versions.reportServer(
-        `the server has an older version of ${topic.name}: rows may be missing`,
-      );
+    if (this.#versions.isAhead(topic)) this.#versions.reportOlder(topic);
   }
 
   #changed(): void {

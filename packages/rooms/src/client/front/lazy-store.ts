@@ -1,6 +1,7 @@
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
 import type { PublicUser } from '../../wire/messages.ts';
+import type { LaterVersions } from '../../wire/messages.ts';
 import type { ConnectionStatus, Store } from '../api.ts';
 import type { Failure } from '../errors.ts';
 import { Timer } from '../timer.ts';
@@ -39,6 +40,16 @@ export interface RoomContext {
   isAhead(topic: Versioned): boolean;
   /** Whether the last server has renamed, converted or removed fields of those since this page's version, and so may misunderstand a query. */
   isReshaped(topic: Versioned): boolean;
+  /**
+   * Whether a server with these versions may have misunderstood a query, which `namesFields` beyond those of an index. If no other
+   * answer `isComing`, it tells the app whether the page or the server is too old.
+   */
+  misreads(
+    topic: Versioned,
+    versions: LaterVersions,
+    namesFields: boolean,
+    isComing: boolean,
+  ): boolean;
   /** The page has met a record of a later version. It tells the app whether the page or the server is too old, and returns that. */
   noteNewer(topic: Versioned): Failure;
   /** Returns false if the client is closed. */

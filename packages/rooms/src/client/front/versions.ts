@@ -18,6 +18,8 @@ export class Versions {
   #later: LaterVersions | undefined;
   /** By name, the topics and tables of which the page has met a record that it cannot read. */
   readonly #unreadable = new Map<string, Versioned>();
+  /** By name, the topics whose queries a newer server may have misunderstood. */
+  readonly #misread = new Map<string, Versioned>();
   #hasReported = false;
 
   constructor(host: Host) {
@@ -32,6 +34,8 @@ export class Versions {
     this.#versions = versions;
     this.#later = later;
     for (const topic of this.#unreadable.values()) this.noteNewer(topic);
+    for (const [name, topic] of this.#misread)
+      if (!this.isReshaped(topic)) this.#host.served(`fields ${name}`);
   }
 
   /** As in `RoomContext`. */
@@ -42,10 +46,34 @@ export class Versions {
   }
 
   /** As in `RoomContext`. */
-  isReshaped(topic: Versioned): boolean {
-    return withTables(topic).some(
-      ({ name, version = 1 }) => version < (this.#later?.[name]?.[1] ?? 1),
+  isReshaped(topic: Versioned, later = this.#later): boolean {
+    return withTables(topic).some(({ name, version = 1 }) => version < (later?.[name]?.[1] ?? 1));
+  }
+
+  /** As in `RoomContext`. */
+  misreads(
+    topic: Versioned,
+    later: LaterVersions,
+    namesFields: boolean,
+    isComing: boolean,
+  ): boolean {
+    const { name } = topic;
+    const isReshaped = this.isReshaped(topic, later);
+    const isAhead =
+      namesFields && withTables(topic).some((it) => (it.version ?? 1) > (later[it.name]?.[0] ?? 1));
+    if (isComing) return isReshaped || isAhead;
+    if (isAhead) this.reportOlder(topic);
+    if (!isReshaped) return isAhead;
+    this.#misread.set(name, topic);
+    this.#host.outdated(
+      `a newer version has changed the fields of ${name}: reload the page`,
+      `fields ${name}`,
     );
+    return true;
+  }
+
+  reportOlder({ name }: Versioned): void {
+    this.reportServer(`the server has an older version of ${name}: rows may be missing`);
   }
 
   /** As in `RoomContext`. */

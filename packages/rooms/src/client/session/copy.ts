@@ -4,7 +4,7 @@ import { hasRows } from '../../queries/virtual-topic.ts';
 import { targetOf } from '../../records/changes.ts';
 import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
-import { LACKS_NEWER, type Failure } from '../errors.ts';
+import type { Failure } from '../errors.ts';
 import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
@@ -60,6 +60,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #hasGaps = false;
   #following: OpenRequest | undefined;
   #live: CopyHead['live'];
+  #source: CopyHead['source'];
   /** As in `CopyState`. */
   #discardedAt = -1;
   /** What the copy had before the server reported a change of its log. */
@@ -226,6 +227,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.#knownAtMs = this.context.server.timeMs();
     this.#boundMs = this.context.server.boundMs;
+    this.#source = undefined;
     this.phase = 'replacing';
     this.#isAdopted = false;
     for (const interest of this.interests) this.stale.add(interest);
@@ -246,6 +248,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         boundMs: this.#boundMs,
         usedAtMs,
         live: this.#live,
+        source: this.#source,
         ...this.name,
       });
   }
@@ -305,6 +308,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.#knownAtMs = head?.knownAtMs;
     this.#boundMs = head?.boundMs;
     this.#live = head?.live;
+    this.#source = head?.source;
     this.save();
     this.restart();
   }
@@ -399,7 +403,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.context.cache.doubted.delete(this.key);
       this.#live = { connection: this.#connection };
       if (answer.hasGaps) this.noteGaps();
-      if (answer.lacksNewer) this.context.report(LACKS_NEWER, this.name.room);
+      this.#source = this.#sourceOf(answer);
       if (answer.isUnchecked) this.context.cache.verified.delete(this.key);
       else this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();
@@ -438,6 +442,12 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.context.cache.committed(this.key, this.name, records);
     if (this.phase === 'live') this.context.cache.verified.add(this.key);
     return records;
+  }
+
+  #sourceOf({ lacksNewer }: MessageOf<FromServer, 'live'>): CopyHead['source'] {
+    const all = this.context.server.welcome?.laterVersions;
+    const isOwn = ([name]: [string, unknown]): boolean => name.split('/')[0] === this.#lane.topic;
+    return { lacksNewer, versions: all && Object.fromEntries(Object.entries(all).filter(isOwn)) };
   }
 
   #complete(answer: { readonly ownSequence?: number }, seed?: Seed): void {
@@ -487,6 +497,9 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     if (phase === 'reading' || (this.stale.has(interest) && !view.isFilled && stored.floor > 0))
       return;
     const isLive = phase === 'live';
+    // Otherwise a server is about to answer, which may have another version.
+    const isLast = isLive || context.server.status.connection === 'offline';
+    if (isLast && this.#source?.lacksNewer) this.tellOfNewer(interest);
     const state: CopyState = {
       isLive,
       isReplacing: phase === 'replacing',
@@ -518,6 +531,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         ),
         liveAt: this.#live?.connection,
         restoredAt: this.#restoredAt,
+        versions: this.#source?.versions,
       },
     };
     this.#views.tell(interest, state, view, records);

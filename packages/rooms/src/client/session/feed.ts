@@ -64,6 +64,7 @@ export class Feed extends Part<'feed'> {
       const { pastUpTo } = answer;
       interest.tell({ type: 'records', writer, records, hasRows: this.#hasRows, pastUpTo });
     } else if (answer.type === 'live') {
+      if (answer.lacksNewer) this.tellOfNewer(interest);
       const isToCheck = (answer.compares || answer.isCompared) && !answer.isUnchecked;
       interest.tell({ type: 'live', digest: isToCheck ? answer.digest : undefined });
       this.#letWritesGo();

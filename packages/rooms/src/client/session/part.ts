@@ -1,5 +1,5 @@
 import type { Clock, Random } from '@odradek/ports';
-import type { Failure } from '../errors.ts';
+import { LACKS_NEWER, type Failure } from '../errors.ts';
 import type { Kind, ToFront, Update, Want } from '../link.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Follow } from './early-requests.ts';
@@ -48,6 +48,7 @@ export abstract class Part<K extends Kind = Kind> {
   protected readonly room: RoomState;
   protected readonly retry: Timer;
   protected failures = 0;
+  readonly #toldOfNewer = new WeakSet<Interest<K>>();
 
   constructor(context: Context, room: RoomState) {
     this.context = context;
@@ -72,6 +73,13 @@ export abstract class Part<K extends Kind = Kind> {
 
   /** The user may no longer read the room. `restart` follows. */
   forget(): void {}
+
+  /** The server has left out rows of a newer version. A tab that comes later has to learn that, too. */
+  protected tellOfNewer(interest: Interest<K>): void {
+    if (this.#toldOfNewer.has(interest)) return;
+    this.#toldOfNewer.add(interest);
+    interest.front.add({ type: 'error', failure: LACKS_NEWER, room: this.room.name });
+  }
 
   /** Repeats a request that may succeed later, and returns whether it does. */
   protected retries({ errorName }: Failure, again: () => void): boolean {

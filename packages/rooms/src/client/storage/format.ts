@@ -1,7 +1,7 @@
 /** What the tables of a `RoomStorage` contain. Browsers keep this across versions of Odradek. */
 import type { Random } from '@odradek/ports';
 import type { Position, RoomRecord } from '../../records/room-record.ts';
-import type { PublicUser, Receipt } from '../../wire/messages.ts';
+import type { LaterVersions, PublicUser, Receipt } from '../../wire/messages.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { StorageTransaction } from './storage.ts';
 
@@ -225,6 +225,10 @@ export interface CopyHead extends CopyName {
    * alone. So it is right up to `until`, or without that as far as the head of its topic has come in that connection.
    */
   readonly live?: { readonly connection: number; readonly until?: number } | undefined;
+  /** Of the server that has last answered, as in its `live`, and for this topic as in its `welcome`. */
+  readonly source?:
+    | { readonly lacksNewer?: boolean | undefined; readonly versions?: LaterVersions | undefined }
+    | undefined;
   readonly unread?: UnreadState;
 }
 

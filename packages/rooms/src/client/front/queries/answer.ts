@@ -1,4 +1,4 @@
-import type { Selection } from '../../../queries/selection.ts';
+import { needsValues, type Selection } from '../../../queries/selection.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
 import {
   SUMMARY_KEY,
@@ -81,6 +81,8 @@ export class Answer {
   #added: number | undefined;
   /** The summary that it has last read. */
   #parsed: readonly [Uint8Array, Summary] | undefined;
+  /** As in `CopyChange`, of the last one that it has taken. */
+  #versions: CopyChange['versions'];
   #isLive = false;
   /** The offset of the update with which it has last become live. */
   #liveFrom = -1;
@@ -283,7 +285,7 @@ export class Answer {
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
-      const lacksRow = change?.lacksRow || stillLacksRow;
+      const lacksRow = this.#isMisread(change) || change?.lacksRow || stillLacksRow;
       const until = this.#isLive ? Infinity : (change?.heardOffset ?? lastOffset);
       this.rank = rank;
       this.marks = { lastOffset, writer, ownSequence };
@@ -321,6 +323,16 @@ export class Answer {
   close(): void {
     this.#endCheck();
     this.#wanted.release();
+  }
+
+  /** Whether its server has had other fields than this page. */
+  #isMisread(change: CopyChange | undefined): boolean {
+    const { selection } = this.known;
+    if (change) this.#versions = change.versions;
+    if (!this.#versions || !(needsValues(selection) || chainIn(selection))) return false;
+    const namesFields = !!(selection.filter ?? selection.grouping);
+    const isComing = !this.#isLive && this.#room.status().connection !== 'offline';
+    return this.#room.misreads(this.#topic, this.#versions, namesFields, isComing);
   }
 
   #summary(): Summary {

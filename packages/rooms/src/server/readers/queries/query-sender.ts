@@ -93,6 +93,8 @@ export class QuerySender implements Outlet {
   #offered: OfferedRows | undefined;
   #phase: Phase;
   #wasCompared = false;
+  /** A loop hears only once that it passes over rows. */
+  #hasToldOfNewer = false;
   /** Since when the others wait for it. */
   #heldSinceMs: number | undefined;
   /** The time of its first step since the last moment. */
@@ -341,6 +343,7 @@ export class QuerySender implements Outlet {
       // Only `live` can tell of gaps, and any other end of a moment closes them.
       if (this.#hasGaps) end(last);
       else output.complete(this.#id, last, ownSequence);
+      if (this.lacksNewerRows && !this.#hasToldOfNewer) end(undefined);
     }
     // A page of an earlier release knows no gaps, but does not take a late answer for complete.
     if (hasNews && this.#hasGaps && this.wishes.views && !this.wishes.lists)
@@ -377,6 +380,7 @@ export class QuerySender implements Outlet {
     doubts?: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked'>,
   ): void {
     this.dropOffer();
+    this.#hasToldOfNewer = this.lacksNewerRows === true;
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
       ...doubts,
