@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|long-texts|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|long-texts|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
+import { makeAnswerSource } from './answer-source/make.mjs';
 import { clientDataMakers } from './client-data/make.mjs';
 import { makeFileOrphans, makeFileReserve } from './device-files/make-tables.mjs';
 import { makeDeviceFiles } from './device-files/make.mjs';
@@ -573,6 +574,7 @@ const MAKERS = {
   'file-reserve': () => makeFileReserve(writeProgram),
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
+  'answer-source': () => makeAnswerSource(writeProgram),
   paths: () => makePaths(writeProgram),
   'long-lists': () => makeLongLists(writeProgram),
   'long-texts': () => makeLongTexts(writeProgram),
