@@ -3,7 +3,7 @@ import type * as Product from '../../../packages/rooms/src/entry.ts';
 /** Version 2 stores cents in place of euros. */
 export function releaseOf({ defineApp, topic }: typeof Product, version: 1 | 2) {
   const migrate = { 2: { convert: { price: (euros: number) => 100 * euros } } };
-  const items = topic<{ price: number }>('items', {
+  const items = topic<string, { price: number }>('items', {
     keep: 'latest',
     ...(version === 2 && { version, migrate }),
   });

@@ -160,7 +160,7 @@ const READERS: Reader[] = [
 ];
 
 function tabOf(page: ClientPage, readers: readonly Reader[], release: Release) {
-  const errors: { errorName?: string }[] = [];
+  const errors: ClientPage['errors'] = [];
   const front = page.front({
     onError: (error) => [errors, page.errors].forEach((it) => it.push(error as Error)),
   });
