@@ -412,6 +412,29 @@ describe('durable actors', () => {
     expect(object.logged).toEqual([]);
   });
 
+  it('get a timer that a deploy adds to their state, when the object wakes for something else', async () => {
+    const bellsWith = (set: object) =>
+      durable('bell', createMachine({ initial: 'set', states: { set, rung: {} } }));
+    const [before, after] = [bellsWith({}), bellsWith({ after: { [HOUR_MS]: 'rung' } })];
+    const { object } = await startWorld({ actors: [before] });
+    const client = await object.connect('ann');
+    await object.result(before.get(client, '1').ask({ type: 'begin' }));
+    await object.result(client.close());
+    await object.wait(5 * MINUTE_MS);
+    const rooms = { 'bell/:id': { read: () => true } };
+    object.deploy({
+      app: defineApp({
+        topics: [messages, tasks],
+        actors: [after],
+        authenticate: () => ({ id: 'ann' }),
+        rooms,
+      }),
+    });
+    const again = await object.connect('ann');
+    await object.wait(2 * HOUR_MS);
+    expect((await object.result(after.get(again, '1').load())).value).toBe('rung');
+  });
+
   it('keep it awake while a promise runs, and get no host when it wakes for something else', async () => {
     let finish: (() => void) | undefined;
     const work = vi.fn<() => Promise<void>>(
