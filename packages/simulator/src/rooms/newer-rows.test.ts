@@ -478,6 +478,27 @@ it('a newer tab knows that an old server may misunderstand its fields', async ()
   expect(statesOf(fresh)).toEqual([true, true]);
 });
 
+it.each([
+  ['adds a field', { add: { extra: 0 } }, [true, true]],
+  ['converts a field', CONVERTS, [false, false, 'ServerOutdated']],
+])(
+  'a release that %s starts offline on stored answers by an index',
+  async (_, changes, expected) => {
+    const { open, settle } = await start(false, false);
+    const range = { index: 'byN', where: { n: { gte: 1 } } } as const;
+    const readers: Reader[] = [
+      ['a list', '', (room, { tasks }) => ask(room, tasks, range)],
+      ['a count', '', (room, { tasks }) => count(room, tasks, range)],
+    ];
+    const { page } = await open(readers);
+    await settle();
+    page.setOffline(true);
+    const reloaded = await open(readers, page, releaseOf(2, false, changes));
+    await settle();
+    expect(statesOf(reloaded)).toEqual(expected);
+  },
+);
+
 describe.each(['plain', 'tasks', 'notes'] as const)('a loop over %s, under a view', (name) => {
   function follow(room: Room, of: Release['tasks'], from: unknown = 'earliest') {
     const rows = new Map<string, number>();

@@ -1,7 +1,6 @@
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock } from '@odradek/ports';
-import type { PublicUser } from '../../wire/messages.ts';
-import type { LaterVersions } from '../../wire/messages.ts';
+import type { LaterVersions, PublicUser } from '../../wire/messages.ts';
 import type { ConnectionStatus, Store } from '../api.ts';
 import type { Failure } from '../errors.ts';
 import { Timer } from '../timer.ts';

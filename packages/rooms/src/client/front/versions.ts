@@ -1,4 +1,5 @@
 /** Compares this page's versions with those of the last server, and tells the app which of the two is too old. */
+import { lastReshapingOf } from '../../queries/reshaping.ts';
 import type { LaterVersions } from '../../wire/messages.ts';
 import { RoomError, type Failure } from '../errors.ts';
 import type { Versioned } from './lazy-store.ts';
@@ -59,8 +60,10 @@ export class Versions {
   ): boolean {
     const { name } = topic;
     const isReshaped = this.isReshaped(topic, later);
-    const isAhead =
-      namesFields && withTables(topic).some((it) => (it.version ?? 1) > (later[it.name]?.[0] ?? 1));
+    // A server that has an index has its fields, too. But their values may have been converted since.
+    const isAhead = withTables(topic).some(
+      (it) => (namesFields ? (it.version ?? 1) : lastReshapingOf(it)) > (later[it.name]?.[0] ?? 1),
+    );
     if (isComing) return isReshaped || isAhead;
     if (isAhead) this.reportOlder(topic);
     if (!isReshaped) return isAhead;

@@ -35,6 +35,11 @@ it('follows the proof of a basis, and does not look like that of an edit', () =>
   expect(proof).not.toContain(':');
 });
 
+it('stays short enough for a page to send it', () => {
+  const many = new Map(Array.from({ length: 40 }, (_, at) => [`${at}`.padEnd(64, 'x'), 1]));
+  expect(proofOfKeys(proverOf(), call, many)).toBe('!');
+});
+
 it('writes format 1, which devices have stored', () => {
   expect(proof).toMatchInlineSnapshot(`"!comments=2s,audit.log=e13wu1og!55b22f078b29cff39970bbf0"`);
 });

@@ -13,6 +13,8 @@ import { isSameSignature, type Prover } from './proofs.ts';
 import type { SentWrite } from './validate-form.ts';
 
 const SIGNATURE_BYTES = 12;
+/** So much fits into an `origin`, beside the proof of a basis. */
+const LIST_LENGTH_MAX = 1500;
 /** No other proof of a call has this character. None may have a colon, by which pages know the proof of an edit. */
 const MARK = '!';
 
@@ -33,13 +35,11 @@ function signed(
   return `${MARK}${list}${MARK}${bytesToHex(signature.subarray(0, SIGNATURE_BYTES))}`;
 }
 
-/** For example `!comments=2s,audit=2s!…`. */
-export const proofOfKeys = (prover: Prover, call: Name, starts: EventKeyStarts): string =>
-  signed(
-    prover,
-    call,
-    [...starts].map(([table, start]) => `${table}=${start.toString(36)}`).join(),
-  );
+/** For example `!comments=2s,audit=2s!…`. A call with events in dozens of tables gets one that proves nothing. */
+export function proofOfKeys(prover: Prover, call: Name, starts: EventKeyStarts): string {
+  const list = [...starts].map(([table, start]) => `${table}=${start.toString(36)}`).join();
+  return list.length > LIST_LENGTH_MAX ? MARK : signed(prover, call, list);
+}
 
 /** Undefined unless a server of this app has made the proof for this call. */
 export function provenKeys(prover: Prover, call: Name, proof: string): EventKeyStarts | undefined {

@@ -1,6 +1,6 @@
 /** What a welcome says about the versions of the app. It depends on no row, so it tells nothing about hidden ones. */
-import { changesTo } from '@odradek/client/versions';
-import type { AnyTopic, App } from '../../app/rules.ts';
+import type { App } from '../../app/rules.ts';
+import { lastReshapingOf } from '../../queries/reshaping.ts';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 
 type Versions = Pick<MessageOf<FromServer, 'welcome'>, 'versions' | 'laterVersions'>;
@@ -18,13 +18,4 @@ export function versionsOf({ topics, tables, viewed = {} }: App): Versions {
     versions: versions.length > 0 ? Object.fromEntries(versions) : undefined,
     laterVersions: Object.fromEntries(later),
   };
-}
-
-function lastReshapingOf(topic: AnyTopic): number {
-  let version = topic.version!;
-  for (; version > 1 && topic.migrate?.[version]; version--) {
-    const { rename, convert, remove, value } = changesTo(topic, version);
-    if (rename ?? convert ?? remove ?? value) break;
-  }
-  return version;
 }
