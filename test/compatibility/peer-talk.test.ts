@@ -13,7 +13,7 @@ import type {
   Participant,
   Sender,
 } from '../../packages/rooms/src/server/log/control-channel.ts';
-import { ErasureRollCall } from '../../packages/rooms/src/server/peers/calls/erasure-roll-call.ts';
+import { ErasureRollCall } from '../../packages/rooms/src/server/log/erasure-roll-call.ts';
 import {
   OtherGroups,
   type GroupMark,
@@ -50,7 +50,13 @@ function inPlaceOf(own: Message, other: Message) {
     send: () => 1,
   } as unknown as ControlChannel;
   return {
-    parts: { channel, clock, logger: logRecorder(), heardIds: () => [other.server] },
+    parts: {
+      channel,
+      clock,
+      logger: logRecorder(),
+      heardIds: () => [other.server],
+      isSharing: true,
+    },
     async hear(message: Message): Promise<void> {
       participant.receive!(message);
       await settle();
@@ -64,7 +70,6 @@ it('erases its stores at such a question, and gives the answer that is expected'
   const rollCall = new ErasureRollCall(parts, answer.erasures.address);
   const erased: unknown[] = [];
   rollCall.serve(async (scope) => void erased.push(scope));
-  rollCall.open();
   await hear(question);
   expect(erased).toEqual([{ room: 'shop' }]);
   expect(nextFields()).toEqual({ erasures: answer.erasures });

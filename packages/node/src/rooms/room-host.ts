@@ -42,7 +42,7 @@ import type { MonitorSource } from '../monitor.ts';
 import { connectToOwnCluster, type OwnCluster } from '../own-cluster/connect.ts';
 import { BrokerConfigError } from '../running-broker.ts';
 import { ATTACH_OPTIONS, FETCH_OPTIONS, type HostedRooms } from './api.ts';
-import { openStoreFolder, type StoreFolder, type StorePlace } from './store-folder.ts';
+import { openStoreFolder, placeOf, type StoreFolder, type StorePlace } from './store-folder.ts';
 import { LocalUsers, identifyLocalUser } from './local-users.ts';
 import {
   acceptingPages,
@@ -257,6 +257,7 @@ export class RoomHost implements HostedRooms, MonitorSource, RoomsAcceptor {
         cluster,
         localBroker,
         stores,
+        place: placeOf(this.#folder, localBroker?.nodeId),
         ...files,
         logger,
         createAsyncContext: createNodeAsyncContext,

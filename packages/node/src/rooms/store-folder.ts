@@ -1,6 +1,9 @@
 /** Where a room server keeps its stores. */
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { Logger, Volume } from '@odradek/ports';
+import type { RoomServerOptions } from '@odradek/rooms/server';
 import { createMemoryEngine, type Engine } from '@odradek/rooms/store';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { DERIVED_FOLDER, openNodeVolume } from '@odradek/storage/node';
@@ -16,7 +19,21 @@ export interface StoreFolder {
   readonly engine: Engine;
   /** Holds the folder's lock, and has the index of an earlier version. */
   readonly volume: Volume;
+  /** Undefined if the stores are in memory. */
+  readonly directory?: string;
   close(): Promise<void>;
+}
+
+/** Only a broker has its stores in memory. */
+export function placeOf(
+  { directory }: StoreFolder,
+  nodeId: number | undefined,
+): RoomServerOptions['place'] {
+  const prefix = `${hostname()}:`;
+  return {
+    name: directory === undefined ? `in broker ${nodeId}` : prefix + directory,
+    isDeleted: (name) => name.startsWith(prefix) && !existsSync(name.slice(prefix.length)),
+  };
 }
 
 export async function openStoreFolder(
@@ -39,7 +56,7 @@ export async function openStoreFolder(
     });
   try {
     const engine = await openSqliteEngine({ directory, crc32c: createNodeCrc32c(), logger });
-    return { engine, volume, close };
+    return { engine, volume, directory, close };
   } catch (error) {
     await close();
     throw error;

@@ -23,6 +23,7 @@ import type { RoomFiles } from './files/access/api.ts';
 import type { RoomStreams } from './streams/api.ts';
 import type { SavedDebts } from './users/accounts.ts';
 import type { RoomBudgets } from './log/budgets.ts';
+import type { PlaceOfStores } from './log/server-list.ts';
 import type { RecheckOptions } from './rechecks/api.ts';
 import type { ListedRoom } from './readers/api.ts';
 import type { HandlerFailures } from './handlers/api.ts';
@@ -62,6 +63,8 @@ export interface RoomServerOptions {
   readonly logger: Logger;
   /** It tells which of several concurrent calls has called `refuse(…)` without `return`. By default stack traces do, less often. */
   readonly createAsyncContext?: (<Value>() => AsyncContext<Value> | undefined) | undefined;
+  /** By it, erasures name this server while it is silent. Without it, a server that has crashed is named even after its restart. */
+  readonly place?: PlaceOfStores | undefined;
   /** For the topics that the server creates. By default the cluster decides. */
   readonly replicationFactor?: number | undefined;
   /** No other server has this app, so this one needs no lease and writes nothing to the topic of the servers. */

@@ -8,6 +8,9 @@ import { createFiles } from './files/create-files.ts';
 import { RoomsConfigError, controlTopicOf } from './log/create-topics.ts';
 import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
+import { ErasureRollCall } from './log/erasure-roll-call.ts';
+import { ReadFence } from './log/read-fence.ts';
+import { ServerList } from './log/server-list.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
@@ -105,6 +108,16 @@ export function createServices(
   const { shares, calls } =
     options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
   const quotas = needsQuotas ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
+  const othersOf = (): Services['others'] => {
+    const { place = { name: serverId } } = options;
+    const list = new ServerList({
+      ...common,
+      place: localBroker?.isStandalone ? undefined : place,
+    });
+    const parts = { channel, clock, heardIds, isSharing };
+    const rollCall = new ErasureRollCall(parts, shares?.address ?? place.name);
+    return { list, rollCall, fence: new ReadFence(channel, clock, list) };
+  };
   const services: Services = {
     ...common,
     ...{ presence, rechecks, holds, quotas, whyClosed },
@@ -120,6 +133,7 @@ export function createServices(
     }),
     shares,
     calls,
+    others: isAlone ? undefined : othersOf(),
     storeWaits: new StoreWaits({ stores, clock, warnings, shares }),
     counters,
     refusals: new Refusals(counters, clock, logger),

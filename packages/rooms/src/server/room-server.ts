@@ -107,7 +107,9 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
     if (services.files) await services.files.claim.release();
+    if (services.others) await services.others.list.leave();
     services.calls?.close();
+    services.others?.rollCall.close();
     if (presence.hasPeers) await sayFarewell(channel);
     shares?.close();
     channel.close();
@@ -160,6 +162,7 @@ async function openParts(
   const state = topics.find(({ name }) => name === stateTopicOf(app.name))!;
   const own = topics.filter(({ name }) => app.topics.has(name));
   await logs.open(state, own);
+  if (services.others) await services.others.list.open();
   services.formerIndexes.open();
   await services.followedRows.open();
   if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);

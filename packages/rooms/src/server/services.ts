@@ -23,6 +23,9 @@ import type { ServerWriter } from './log/writes/server-writer.ts';
 import type { Refused } from './log/writes/write.ts';
 import type { Calls } from './peers/calls/api.ts';
 import type { Cluster } from '@odradek/client';
+import type { ErasureRollCall } from './log/erasure-roll-call.ts';
+import type { ReadFence } from './log/read-fence.ts';
+import type { ServerList } from './log/server-list.ts';
 import type { BrokersCopies } from './log/brokers-copies.ts';
 
 export interface Services {
@@ -46,6 +49,10 @@ export interface Services {
   readonly shares?: Shares | undefined;
   /** Set together with `shares`. */
   readonly calls?: Calls | undefined;
+  /** What an erasure needs because of other servers. Undefined for a server that never has another beside it. */
+  readonly others?:
+    | { readonly list: ServerList; readonly rollCall: ErasureRollCall; readonly fence: ReadFence }
+    | undefined;
   readonly storeWaits: StoreWaits;
   readonly otherTopics: OtherTopics;
   readonly formerIndexes: FormerIndexes;

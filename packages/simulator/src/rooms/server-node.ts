@@ -149,6 +149,7 @@ export class ServerNode implements SimulatedClient {
       cluster,
       localBroker,
       stores,
+      place: { name: machine },
       blobs: app.hasFiles ? this.blobs : undefined,
       blobsPlace: this.sharesBlobs ? BUCKET : undefined,
       logger,

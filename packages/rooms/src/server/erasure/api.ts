@@ -41,7 +41,7 @@ export interface AuthorErasure {
   readonly isErased: boolean;
   /** How many records it has found, with replaced rows and edits. */
   readonly records: number;
-  /** What stays in the cluster's files, where Kafka programs can read it, or in the tables of a bridge. */
+  /** What stays in the cluster's files, where Kafka programs can read it, in the tables of a bridge, or on a server that has not answered. */
   readonly remaining: readonly {
     readonly topic: string;
     readonly records: number;

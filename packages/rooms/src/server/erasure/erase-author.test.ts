@@ -404,10 +404,13 @@ describe('the stores of peers', () => {
       serve: (_: string, procedure: typeof serve) => (serve = procedure),
       servers: () => ['peer'],
       call: (_: string, request: object) => serve(request),
-      rollCall: { serve() {}, async ask() {} },
     };
     const shares = { unlessDiskHangs: (work: Promise<void>) => work };
-    return { logs, cards, eraseStores: storeEraser(logs.services({ calls, shares })) };
+    return {
+      logs,
+      cards,
+      eraseStores: storeEraser(logs.services({ calls, shares }), Promise.resolve()),
+    };
   }
 
   it.each([
@@ -430,7 +433,7 @@ describe('the stores of peers', () => {
 
   it('are not waited for by a server without peers', async () => {
     const { logs } = await start();
-    await storeEraser(logs.services())({});
+    await storeEraser(logs.services(), Promise.resolve())({});
     expect(logs.steps).toEqual([]);
   });
 });

@@ -1,19 +1,20 @@
 /**
- * Makes an erasure wait for the stores. With peers, a partition also has stores on its standbys, its former owners, its
- * visitors, and the servers of other groups.
+ * Makes an erasure wait for the stores. Each server without peers has its own. With peers, a partition also has stores on its
+ * standbys, its former owners, its visitors, and the servers of other groups.
  */
 import { ClientClosed } from '@odradek/client';
 import { messageOf } from '@odradek/ports/errors';
+import type { ErasedScope, Unconfirmed } from '../log/erasure-roll-call.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { mayStillBeStored } from '../log/store-waits.ts';
-import { atAll, type Call, type ErasedScope } from '../peers/calls/api.ts';
+import { atAll, type Call } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import type { Remaining } from './databases.ts';
 import { inSteps } from './steps.ts';
 
 /**
- * Resolves when the erased rows have left the files of this server, and with peers those of all others that run. The result
- * has the folders of these servers and of the brokers that no erasure reaches.
+ * Resolves when the erased rows have left the files of this server and of the others that answer. The result names the
+ * remaining servers, and the folders of servers and brokers that no erasure reaches.
  */
 export type EraseStores = Call<ErasedScope, Unreached>;
 
@@ -27,56 +28,105 @@ interface LinkedScope extends ErasedScope {
   readonly wantsCopies?: boolean;
 }
 
-export function storeEraser(services: Services): EraseStores {
-  const eraseAtServers = serversEraser(services);
+interface Linked {
+  readonly ids: readonly string[];
+  readonly copies: readonly string[];
+}
+
+export function storeEraser(services: Services, serving: Promise<void>): EraseStores {
+  const eraseLinked = linkedEraser(services);
+  const answer = (scope: ErasedScope): Promise<void> => eraseForOthers(services, scope);
+  // The host decides what a failed start means.
+  serving.then(() => services.others?.rollCall.serve(answer)).catch(() => {});
   return async (scope) => {
-    const ofServers = await eraseAtServers(scope);
+    const linked = await eraseLinked(scope);
+    const unconfirmed = await askOthers(services, scope, linked.ids);
     const { copies = [], silentBrokers = [] } =
       (await services.copiesAtBrokers?.(topicsOf(services, scope))) ?? {};
     return {
-      copies: [...ofServers, ...copies],
-      remaining: silentBrokers.map((id) => ({
-        topic: '(copies)',
-        records: 0,
-        until: `broker ${id} answers, and you erase again`,
-      })),
+      copies: [...linked.copies, ...copies],
+      remaining: [
+        ...silentBrokers.map((id) => `broker ${id} answers`),
+        ...unconfirmed.map(cureOf),
+      ].map((cure) => ({ topic: '(copies)', records: 0, until: `${cure}, and you erase again` })),
     };
   };
 }
 
-function serversEraser(services: Services): Call<ErasedScope, readonly string[]> {
-  const { calls, shares, serverId, storeWaits } = services;
+/** For this server, and for the peers that its links reach. */
+function linkedEraser(services: Services): Call<ErasedScope, Linked> {
+  const { shares, serverId, storeWaits } = services;
   // The erasure has waited for the stores that it has changed. But a repeated one finds nothing left to change.
-  if (calls === undefined || shares === undefined)
+  if (shares === undefined)
     return async (scope) => {
       await storeWaits.unlessDiskHangs(eraseOwn(services, scope, whenErasedIfDue));
-      return copiesOf(services, scope);
+      return { ids: [], copies: await copiesOf(services, scope) };
     };
 
-  const eraseHere = async (scope: ErasedScope): Promise<void> => {
-    const erased = eraseOwn(services, scope, (it) =>
-      scope.isOfEvent ? whenErasedIfDue(it) : it.whenErased(),
-    );
-    const explained = erased.catch((cause: unknown) => {
-      // The server stops, and so is no longer waited for.
-      if (cause instanceof ClientClosed) throw cause;
-      throw mayStillBeStored(shares.address, messageOf(cause), { cause });
-    });
-    await storeWaits.unlessDiskHangs(explained);
-  };
-  calls.rollCall.serve(eraseHere);
-  const eraseLinked = atAll(services, 'erase stores', async (scope: LinkedScope) => {
-    await eraseHere(scope);
+  const eraseAtAll = atAll(services, 'erase stores', async (scope: LinkedScope) => {
+    await eraseForOthers(services, scope);
     if (!scope.wantsCopies) return serverId;
     const copies = await copiesOf(services, scope);
     return { serverId, copies: copies.map((path) => `${path} on ${shares.address}`) };
   });
   return async (scope) => {
-    const answers = await eraseLinked({ ...scope, wantsCopies: true });
-    const ids = answers.map((it) => (typeof it === 'string' ? it : it.serverId));
-    await calls.rollCall.ask(scope, ids);
-    return answers.flatMap((it) => (typeof it === 'string' ? [] : it.copies));
+    const answers = await eraseAtAll({ ...scope, wantsCopies: true });
+    return {
+      ids: answers.map((it) => (typeof it === 'string' ? it : it.serverId)),
+      copies: answers.flatMap((it) => (typeof it === 'string' ? [] : it.copies)),
+    };
   };
+}
+
+async function eraseForOthers(services: Services, scope: ErasedScope): Promise<void> {
+  const { shares, storeWaits } = services;
+  const erased = eraseOwn(services, scope, (it) =>
+    scope.isOfEvent ? whenErasedIfDue(it) : it.whenErased(),
+  );
+  const explained = Promise.all([erased, forgetEvents(services, scope)]).catch((cause: unknown) => {
+    // The server stops, and so is no longer waited for.
+    if (cause instanceof ClientClosed) throw cause;
+    throw mayStillBeStored(shares?.address, messageOf(cause), { cause });
+  });
+  await storeWaits.unlessDiskHangs(explained);
+}
+
+/** A server has recent events in memory until it reads the erasure. */
+async function forgetEvents({ logs }: Services, { room, except = [] }: ErasedScope): Promise<void> {
+  await inSteps(logs.all(), async ({ partition }) => {
+    const { client, hasRows, hasCaughtUp } = partition;
+    if (hasRows || !hasCaughtUp || except.includes(client.topic)) return;
+    if (room !== undefined && !logs.isInPartition(room, client)) return;
+    await partition.sync().catch((error: unknown) => {
+      if (!partition.changes.isClosed) throw error;
+    });
+  });
+}
+
+async function askOthers(
+  { others }: Services,
+  scope: ErasedScope,
+  doneIds: readonly string[],
+): Promise<readonly Unconfirmed[]> {
+  if (others === undefined) return [];
+  const { list, fence, rollCall } = others;
+  const listed = await list.others();
+  fence.announce();
+  const unconfirmed = await rollCall.ask(scope, doneIds, listed);
+  for (const { server, address, cause } of unconfirmed)
+    if (cause === 'silent')
+      await list.noteMissed(
+        listed.find((it) => it.server === server) ?? { server, place: address },
+      );
+  return unconfirmed;
+}
+
+function cureOf({ address, cause }: Unconfirmed): string {
+  const server = `the room server ${address}`;
+  if (cause === 'silent') return `${server} answers or has been missed for an hour`;
+  if (cause === 'late') return `${server} has caught up`;
+  if (cause === 'outdated') return `${server}, which cannot confirm erasures, is upgraded`;
+  return `${server} is mended: ${cause.error}`;
 }
 
 function topicsOf({ app, logs }: Services, { except = [] }: ErasedScope): string[] {

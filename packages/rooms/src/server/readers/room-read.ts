@@ -87,6 +87,7 @@ export abstract class RoomRead implements Request {
     const { id, membership, partition } = this.parts;
     const { page } = membership;
     const { changes, output, services, account } = page;
+    const fence = services.others?.fence;
     this.#outdate();
     const number = this.#attempt;
     membership.rouse();
@@ -102,6 +103,8 @@ export abstract class RoomRead implements Request {
         await changes.until(() => isOutdated() || membership.maySend);
         check();
         try {
+          if (fence && !fence.isOpen(partition)) await fence.pass(partition, isOutdated);
+          check();
           const result = await account.readsOf(partition.hasRows).run(
             page,
             async () => {

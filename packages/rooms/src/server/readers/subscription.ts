@@ -193,6 +193,7 @@ export class Subscription extends RoomRead implements RoomListener {
   #resumeAtOnce(after: Position): boolean {
     const { id, membership, partition } = this.parts;
     if (!membership.maySend || this.#isInRound || this.actorKind !== undefined) return false;
+    if (membership.page.services.others?.fence.isOpen(partition) === false) return false;
     const missed = recentEventsSince(partition, membership.room, after, this.#fewEvents);
     if (missed === undefined) return false;
     const { output } = membership.page;

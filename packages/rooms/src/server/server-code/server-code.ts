@@ -33,7 +33,7 @@ export function serverCodeOf(
 ): Pick<RoomServer, 'room' | 'listRooms' | 'eraseAuthor' | 'recheck' | 'failures'> {
   const order = new CallOrder(ready, services.clock);
   const tracer = new CallTracer();
-  const eraseStores = storeEraser(services);
+  const eraseStores = storeEraser(services, ready);
   const unfinished = new UnfinishedErasures(services);
   const eraseFiles = services.files && ownedFileEraser(services);
   const authors = authorEraser(services, eraseStores, unfinished, eraseFiles);

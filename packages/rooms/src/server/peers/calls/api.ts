@@ -30,24 +30,7 @@ export type Procedure<Request, Answer> = (request: Request, attempt?: Attempt) =
 
 export type Call<Request, Answer> = (request: Request) => Promise<Answer>;
 
-/** The stores that may have erased rows. That of the state topic always may. */
-export interface ErasedScope {
-  /** Without it, those of all rooms. */
-  readonly room?: string;
-  readonly except?: readonly string[];
-  /** No store has the value of an event, but a handler's error in the state topic may quote it. */
-  readonly isOfEvent?: boolean;
-}
-
-/** Reaches the servers with peers that no link reaches, for the sake of an erasure. */
-export interface RollCall {
-  serve(erase: (scope: ErasedScope) => Promise<void>): void;
-  /** Resolves when all of them but `doneIds` have erased their stores, or have ended. Otherwise rejects with `OutcomeUnknown`. */
-  ask(scope: ErasedScope, doneIds: readonly string[]): Promise<void>;
-}
-
 export interface Calls {
-  readonly rollCall: RollCall;
   serve(name: string, procedure: Procedure<never, unknown>): void;
   call(name: string, request: object, route: Route): Promise<unknown>;
   /** This one and its peers. */

@@ -16,7 +16,6 @@ import { RESERVED_SHARE, type Load } from '../../log/writes/server-ledger.ts';
 import type { Owner, Shares } from '../shares/api.ts';
 import { OnlyAtCaller, type Calls, type Procedure, type Route } from './api.ts';
 import { Callee, type CalleeOptions, type Subject } from './callee.ts';
-import { ErasureRollCall, type RollCallParts } from './erasure-roll-call.ts';
 import { Errand, PATIENCE_MS, unanswered, type ErrandOptions, type OpenCall } from './errand.ts';
 import { Line } from './line.ts';
 import type { ErrorClasses } from './values.ts';
@@ -33,11 +32,9 @@ const ERRORS: ErrorClasses = {
   ...{ RangeError, TypeError, SyntaxError, ReferenceError },
 };
 
-export type PeerCallsParts = Omit<CalleeOptions & ErrandOptions, 'connect' | 'shares'> &
-  RollCallParts;
+export type PeerCallsParts = Omit<CalleeOptions & ErrandOptions, 'connect' | 'shares'>;
 
 export class PeerCalls implements Calls {
-  readonly rollCall: ErasureRollCall;
   readonly #options: ErrandOptions;
   readonly #callee: Callee;
   /** By their queue, or by the id of their only call. */
@@ -53,7 +50,6 @@ export class PeerCalls implements Calls {
   /** `ownErrors` are further classes that errors keep on their way. */
   constructor(options: PeerCallsParts & { shares: Shares }, ownErrors: ErrorClasses) {
     const errors = { ...ownErrors, ...ERRORS };
-    this.rollCall = new ErasureRollCall(options, options.shares.address);
     const callee = (this.#callee = new Callee(options));
     this.#options = {
       ...options,
@@ -109,14 +105,12 @@ export class PeerCalls implements Calls {
 
   open(): void {
     this.#callee.open();
-    this.rollCall.open();
   }
 
   close(): void {
     this.#isClosed = true;
     for (const errand of this.#errands.values()) errand.close();
     this.#callee.close();
-    this.rollCall.close();
   }
 
   #hasReserve(topic: string): boolean {

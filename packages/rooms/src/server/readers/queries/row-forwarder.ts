@@ -218,6 +218,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     const after = this.#after;
     if (after === undefined || after >= partition.nextOffset) return false;
     if (this.#differs || !membership.maySend || this.#isInRound) return false;
+    if (page.services.others?.fence.isOpen(partition) === false) return false;
     if (mayLackTombstones(partition, room, after, this.#awayMs)) return false;
     const live = partition.peek(({ rooms, rows, writes }: RoomStore): FromServer | undefined => {
       const entry = rooms.get(room);
