@@ -8,9 +8,9 @@ import { createFiles } from './files/create-files.ts';
 import { RoomsConfigError, controlTopicOf } from './log/create-topics.ts';
 import { FollowedRows } from './log/followed-databases.ts';
 import { FormerIndexes } from './log/former-indexes.ts';
-import { ErasureRollCall } from './log/erasure-roll-call.ts';
+import { ErasureRollCall, type RollCallParts } from './log/erasure-roll-call.ts';
 import { ReadFence } from './log/read-fence.ts';
-import { ServerList } from './log/server-list.ts';
+import { ServerList, type ServerListParts } from './log/server-list.ts';
 import { LeaderWatch } from './log/leader-watch.ts';
 import { OtherTopics } from './log/other-topics.ts';
 import { PartitionClient } from './log/partition-client.ts';
@@ -105,35 +105,19 @@ export function createServices(
   });
   const otherTopics = new OtherTopics(app, cluster, logs);
   const common = { app, serverId, cluster, clock, random, logger, warnings, logs, otherTopics };
-  const { shares, calls } =
-    options.peers?.createPeers({ ...common, stores, channel, heardIds }) ?? {};
+  const ofOthers = { ...common, stores, channel, heardIds };
+  const { shares, calls } = options.peers?.createPeers(ofOthers) ?? {};
   const quotas = needsQuotas ? new Quotas({ app, logs, shares, calls }, clock) : undefined;
-  const othersOf = (): Services['others'] => {
-    const { place = { name: serverId } } = options;
-    const list = new ServerList({
-      ...common,
-      place: localBroker?.isStandalone ? undefined : place,
-    });
-    const parts = { channel, clock, heardIds, isSharing };
-    const rollCall = new ErasureRollCall(parts, shares?.address ?? place.name);
-    return { list, rollCall, fence: new ReadFence(channel, clock, list) };
-  };
   const services: Services = {
     ...common,
     ...{ presence, rechecks, holds, quotas, whyClosed },
     whyFull: options.whyFull && refusalWhenFull(options.whyFull, warnings),
     handledTopics: new Set(app.handlers?.map(({ topic }) => storingTopicOf(topic).name)),
     followedRows: new FollowedRows({ logs, clock, warnings }),
-    formerIndexes: new FormerIndexes(described, {
-      logs,
-      clock,
-      warnings,
-      heardIds,
-      serverId: isAlone ? '' : serverId,
-    }),
+    formerIndexes: new FormerIndexes(described, { ...ofOthers, serverId: isAlone ? '' : serverId }),
     shares,
     calls,
-    others: isAlone ? undefined : othersOf(),
+    others: isAlone ? undefined : othersOf(options, { ...ofOthers, shares }),
     storeWaits: new StoreWaits({ stores, clock, warnings, shares }),
     counters,
     refusals: new Refusals(counters, clock, logger),
@@ -153,6 +137,18 @@ export function createServices(
   };
   if (app.hasFiles) Object.assign(services, { files: createFiles(services, options, channel) });
   return { services, channel, shares };
+}
+
+function othersOf(
+  { place: given, localBroker }: RoomServerOptions,
+  parts: Omit<ServerListParts & RollCallParts, 'place' | 'isSharing'> & Pick<Services, 'shares'>,
+): Services['others'] {
+  const { serverId, channel, clock, shares } = parts;
+  const place = given ?? { name: serverId };
+  const list = new ServerList({ ...parts, place: localBroker?.isStandalone ? undefined : place });
+  const isSharing = shares !== undefined;
+  const rollCall = new ErasureRollCall({ ...parts, isSharing }, shares?.address ?? place.name);
+  return { list, rollCall, fence: new ReadFence(channel, clock, list) };
 }
 
 function refusalWhenFull(

@@ -255,6 +255,7 @@ export class MemoryLogs {
         secret: 'secret',
         of: logOf,
         logAt: ({ topic }: { topic: string }) => logOf(topic),
+        all: () => [...this.#partitions.keys()].map((topic) => logOf(topic)),
         partitionsOf: (topic: string) => [logOf(topic)],
         allPartitionsOf: (topic: string) => [{ topic, partition: 0 }],
         partitionCountOf: () => 1,
