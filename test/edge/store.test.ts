@@ -203,3 +203,45 @@ it('says so if the store cannot be built for lack of space, and lets rooms be ex
   const counts = Array.from('abc', (name) => room(name).count('tasks'));
   expect(await object.result(Promise.all(counts))).toEqual([0, 1, 0]);
 });
+
+it('says so if the store of the state topic does not fit, sleeps, and starts once a room is deleted', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  const ballast = withBallast(object);
+  const room = (name: string) => object.server.rooms.room(name);
+  const text = 'x'.repeat(200_000);
+  const rows = Array.from('aaaaaaaaaaaaaaaaaabc', (name, at) =>
+    put(object, name, `${at}`, name === 'a' ? text : name),
+  );
+  await object.result(Promise.all(rows));
+  const state = topic('odradek.rooms.app.state', { key: 'string', value: 'string' });
+  const writer = await object.result(object.server.rooms.connect());
+  for (let at = 0; at < 8; at++)
+    await object.result(writer.send(state, { key: `\u0000ballast|${at}`, value: text }));
+  await visit(object, writer.close());
+  object.storage.sql.exec("DELETE FROM odradek_files WHERE name = '~derived/store'");
+  ballast.bytes = 9.85e9 - object.storage.sql.databaseSize! - 200_000;
+
+  const tooFull = 'the storage is too full for the store of the state topic';
+  await expect(object.result(room('b').count('tasks'))).rejects.toThrow(tooFull);
+  await object.until(() => object.timers.size === 0);
+  const bus = await object.result(object.server.rooms.connect());
+  expect(await object.result(bus.cluster.topic('tasks'))).toMatchObject({ name: 'tasks' });
+  await object.result(bus.close());
+
+  await expect(object.result(room('c').delete())).rejects.toThrow(tooFull);
+  expect(await object.result(room('a').delete())).toEqual({ isErased: true });
+  const counts = Array.from('abc', (name) => room(name).count('tasks'));
+  expect(await object.result(Promise.all(counts))).toEqual([0, 1, 0]);
+});
+
+it('starts although a short log has no space for its store', async () => {
+  const object = await VirtualObject.start({ app, sleepAfterMs: 100 });
+  const ballast = withBallast(object);
+  const rows = Array.from('01234', (key) => put(object, 'a', key, 'x'.repeat(190_000)));
+  await visit(object, Promise.all(rows));
+  object.storage.sql.exec("DELETE FROM odradek_files WHERE name = '~derived/store'");
+  ballast.bytes = 9.8e9 - object.storage.sql.databaseSize!;
+  await expect(object.result(object.server.rooms.room('a').count('tasks'))).rejects.toThrow(
+    'the storage is too full for the store of this topic',
+  );
+});

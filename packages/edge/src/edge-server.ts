@@ -116,15 +116,17 @@ export class EdgeServer {
     const refused = isOfPage ? this.#refusalOfPage(request) : undefined;
     if (refused !== undefined) return refused;
     try {
-      return await this.#sleeper.use(({ http, sockets }) => {
-        if (!isOfPage) return http.fetch(request, { address: addressOf(request) });
-        if (sockets.makeRoom()) return sockets.accept(request);
-        return this.#refuse(
-          request,
-          503,
-          'too many pages are connected or signing in: see max.connections',
-        );
-      });
+      return await this.#sleeper.use(
+        opened(({ http, sockets }) => {
+          if (!isOfPage) return http.fetch(request, { address: addressOf(request) });
+          if (sockets.makeRoom()) return sockets.accept(request);
+          return this.#refuse(
+            request,
+            503,
+            'too many pages are connected or signing in: see max.connections',
+          );
+        }),
+      );
     } catch (error) {
       this.#settings.logger.error('the object cannot wake up', { error });
       return refusal(503, "the rooms cannot start: see the server's log");
@@ -134,7 +136,7 @@ export class EdgeServer {
   async onMessage(socket: HibernatingSocket, message: ArrayBuffer | string): Promise<void> {
     const receive = ({ sockets }: RunningApp): void => sockets.get(socket)?.receive(message);
     const { running } = this.#sleeper;
-    if (running !== undefined) return receive(running);
+    if (running?.isOpen) return receive(running);
     // Receipts and pongs that were on their way when the object fell asleep. A hidden page's pong shows it again.
     if (typeof message === 'string') return;
     if (isPong(message) && summaryOf(socket)?.isHidden === false) return;
@@ -161,7 +163,7 @@ export class EdgeServer {
 
   async #wakeFor(socket: HibernatingSocket, work: (running: RunningApp) => void): Promise<void> {
     try {
-      await this.#sleeper.visit(work);
+      await this.#sleeper.visit(opened(work));
     } catch (error) {
       this.#settings.logger.error('the object cannot wake up', { error });
       abandonSocket(socket);
@@ -190,10 +192,14 @@ export class EdgeServer {
     const methods = ROOM_METHODS.map((method) => [
       method,
       (...args: unknown[]) =>
-        this.#call(placeOfCall(method, name, args), (rooms) => {
-          const room = rooms.room(name);
-          return Reflect.apply(room[method], room, args);
-        }),
+        this.#call(
+          placeOfCall(method, name, args),
+          (rooms) => {
+            const room = rooms.room(name);
+            return Reflect.apply(room[method], room, args);
+          },
+          method === 'delete' ? name : undefined,
+        ),
     ]);
     return {
       name,
@@ -210,10 +216,24 @@ export class EdgeServer {
   #call<Result>(
     place: CallPlace,
     work: (rooms: RunningApp['rooms']) => Result | Promise<Result>,
+    deletedRoom?: string,
   ): Promise<Result> {
-    return this.#tracer.run(place, () => this.#sleeper.use(({ rooms }) => work(rooms)));
+    const run = opened(({ rooms }) => work(rooms));
+    return this.#tracer.run(place, () =>
+      this.#sleeper.use((running) =>
+        deletedRoom !== undefined && running.rooms.isStateFull()
+          ? running.makeSpace(deletedRoom).then(() => run(running))
+          : run(running),
+      ),
+    );
   }
 }
+
+/** In an open app the work begins at once, so that calls keep their order. */
+const opened =
+  <Result>(work: (running: RunningApp) => Result | Promise<Result>) =>
+  (running: RunningApp): Result | Promise<Result> =>
+    running.isOpen ? work(running) : running.open().then(() => work(running));
 
 /** For a page whose message is lost: it has to begin again. */
 export function abandonSocket(socket: HibernatingSocket): void {

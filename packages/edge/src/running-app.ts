@@ -5,7 +5,7 @@ import { localBrokerOf } from '@odradek/broker/local-broker';
 import { runUpkeep } from '@odradek/broker/upkeep';
 import { Admin, Cluster } from '@odradek/client';
 import { createHttpHandler, type HttpHandler, type Identification } from '@odradek/http';
-import type { BlobStore, Connection } from '@odradek/ports';
+import type { BlobStore, Connection, TimerHandle } from '@odradek/ports';
 import { startRoomServer, stateTopicOf, type RoomServer } from '@odradek/rooms/server';
 import { openStores } from '@odradek/rooms/store';
 import { openDurableObjectVolume } from '@odradek/storage/durable-object';
@@ -26,6 +26,12 @@ import { WakingAlarm } from './waking-alarm.ts';
 const HTTP_BUFFER_BYTES = 16 * 1024 * 1024;
 const UNANSWERED_BYTES = 1024 * 1024;
 const FULL = `the object stores more than ${EDGE_BUDGETS.quota.bytes / 1e9} GB: delete rows or rooms`;
+const TOO_FULL =
+  'the storage is too full for the store of the state topic. Delete rooms until it fits: export and deletion still work (docs/reference/edge.md#a-full-object)';
+/** A start that has not ended looks this often whether it lacks space. */
+const SPACE_CHECK_MS = 1000;
+/** An object that could not start tries again after this time, because its actors and handlers may have work. */
+const START_AGAIN_MS = 3_600_000;
 
 export interface RunningAppOptions {
   readonly state: ObjectState;
@@ -52,6 +58,8 @@ export class RunningApp implements Wakeful {
   readonly #stops: (() => unknown)[] = [];
   #sleep: { readonly actors: Record<string, Rest>; readonly dueMs: number } | undefined;
   #isStopping = false;
+  /** Undefined while only the broker runs, because the rooms lack the space to start. */
+  #opened: Promise<void> | undefined;
 
   static async start(options: RunningAppOptions): Promise<RunningApp> {
     const app = new RunningApp(options);
@@ -77,8 +85,26 @@ export class RunningApp implements Wakeful {
     return this.rooms.suspension.usedMs;
   }
 
+  /** Whether it takes pages. */
+  get isOpen(): boolean {
+    return this.http !== undefined;
+  }
+
+  /** Ends the start, if that has stopped for lack of space. Rejects while the space is still lacking. */
+  async open(): Promise<void> {
+    if (this.#opened === undefined && !(await this.#whenServing())) throw new Error(TOO_FULL);
+    await (this.#opened ??= this.#open());
+  }
+
+  /** Comes before the deletion of a room while the store of the state topic, which that needs, has no space. */
+  async makeSpace(room: string): Promise<void> {
+    await this.rooms.makeSpace(room);
+    if (this.rooms.isStateFull()) throw new Error(TOO_FULL);
+  }
+
   async prepareSleep(): Promise<boolean> {
     const { settings, sleepAfterMs } = this.#options;
+    if (!this.isOpen) return this.#prepareSleepOfBroker();
     // An object that is never idle gets its upkeep from the broker's own timers.
     if (this.http.isBusy) return false;
     const { nextDueAtMs = Infinity, hasSessions } = await runUpkeep(this.broker);
@@ -108,7 +134,7 @@ export class RunningApp implements Wakeful {
     this.#isStopping = true;
     const closeHosts = (): Promise<unknown> =>
       Promise.all(Array.from(this.#hosts.values(), (host) => host.close()));
-    const suspend = isForGood ? [] : [() => this.sockets.suspend()];
+    const suspend = isForGood || !this.isOpen ? [] : [() => this.sockets.suspend()];
     const errors: unknown[] = [];
     for (const step of [closeHosts, ...suspend, ...this.#stops.toReversed()])
       try {
@@ -120,13 +146,40 @@ export class RunningApp implements Wakeful {
     if (errors.length > 0) throw errors[0];
     if (isForGood) return;
     const { actors, dueMs } = this.#sleep!;
-    await notes.keep(actors, this.rooms.suspension.saveDebts());
+    if (this.isOpen) await notes.keep(actors, this.rooms.suspension.saveDebts());
     await this.#alarm.sleepUntil(dueMs);
   }
 
+  async #prepareSleepOfBroker(): Promise<boolean> {
+    const { nextDueAtMs = Infinity, hasSessions } = await runUpkeep(this.broker);
+    const againMs = this.#options.settings.host.clock.wallTimeMs() + START_AGAIN_MS;
+    this.#sleep = { actors: {}, dueMs: Math.min(nextDueAtMs, againMs) };
+    if (this.rooms.isStateFull()) return !hasSessions;
+    await this.open();
+    return false;
+  }
+
+  /** Resolves with false if the start of the rooms waits for space. */
+  async #whenServing(): Promise<boolean> {
+    const { clock } = this.#options.settings.host;
+    let timer: TimerHandle | undefined;
+    const isFull = new Promise<false>((resolve) => {
+      const check = (): void => {
+        if (this.rooms.isStateFull()) resolve(false);
+        else timer = clock.setTimeout(check, SPACE_CHECK_MS);
+      };
+      timer = clock.setTimeout(check, SPACE_CHECK_MS);
+    });
+    try {
+      return await Promise.race([this.rooms.serving.then(() => true), isFull]);
+    } finally {
+      clock.clearTimeout(timer!);
+    }
+  }
+
   async #start(): Promise<void> {
-    const { state, settings, identification, actors, path, notes, closedSockets } = this.#options;
-    const { logger, parsed, host } = settings;
+    const { state, settings, identification, actors, notes } = this.#options;
+    const { logger, host } = settings;
     const { clock, random, crc32c } = host;
     let waking!: LightWaking;
     const { broker, stop } = await runBroker(
@@ -188,7 +241,15 @@ export class RunningApp implements Wakeful {
       unansweredBytes: UNANSWERED_BYTES,
     }));
     this.#stops.push(() => server.close());
-    await server.serving;
+    if (await this.#whenServing()) await (this.#opened = this.#open());
+    else logger.error(`the rooms cannot start: ${TOO_FULL}`);
+  }
+
+  async #open(): Promise<void> {
+    const { state, settings, identification, path, notes, closedSockets } = this.#options;
+    const { logger, parsed, host } = settings;
+    const { clock, random } = host;
+    const server = this.rooms;
     server.suspension.resumeDebts(notes.debts);
     await this.#alarm.started();
     const maxConnections = parsed.config['max.connections'];

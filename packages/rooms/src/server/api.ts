@@ -159,6 +159,10 @@ export interface RoomServer {
   /** Why a write could not be stored now. Empty if it could. Answers within two seconds, and never rejects. */
   writeProblems(): Promise<readonly string[]>;
   readonly suspension: Suspension;
+  /** Whether the storage has no space for the store of the state topic. The start, and all that writes there, wait meanwhile. */
+  isStateFull(): boolean;
+  /** For that case. Erases a room from the logs alone, and waits a while for the space. An ordinary deletion has to follow. */
+  makeSpace(room: string): Promise<void>;
   /** When a host that sleeps has to run again to remove unused files. It is in the past meanwhile. Undefined without files. */
   nextFileSweepMs(): number | undefined;
   /** Says goodbye to the pages, writes the stores, and closes the cluster. */

@@ -6,6 +6,7 @@ import { limitsOf } from '../app/limits.ts';
 import type { RecheckOptions, RoomServer, RoomServerOptions } from './api.ts';
 import { bridgesOf } from './bridges/bridge-port.ts';
 import { createServices } from './create-services.ts';
+import { makeSpaceForState } from './erasure/make-space.ts';
 import { FileAccess } from './files/access/file-access.ts';
 import { labelledStoreOf } from './files/labelled-store.ts';
 import { Handlers } from './handlers/handlers.ts';
@@ -27,6 +28,7 @@ import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
 import type { RareWarnings } from './rare-warnings.ts';
+import type { Services } from './services.ts';
 import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
 import { retryPauseMs, type Changes } from './waiting.ts';
@@ -107,10 +109,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     const lastCalls = handlers.close();
     if (lastCalls !== undefined) await lastCalls;
     if (services.files) await services.files.claim.release();
-    if (services.others) await services.others.list.leave();
-    services.calls?.close();
-    services.others?.rollCall.close();
-    if (presence.hasPeers) await sayFarewell(channel);
+    await leaveOthers(services, channel);
     shares?.close();
     channel.close();
     presence.close();
@@ -135,6 +134,7 @@ export function startRoomServer(given: RoomServerOptions): RoomServer {
     sendAway: (isLeaving) => pages.sendAway(isLeaving),
     suspension: suspensionOf(pages, handlers, channel.changes),
     ...serverCodeOf(services, { serving, listRooms, recheck, handlers }),
+    ...spaceOf(services, topicsExist),
     nextFileSweepMs: () => services.files?.collector.nextSweepMs,
     inspect: inspectorOf(pages, serving),
     bridgePort: () => bridges.port,
@@ -171,9 +171,30 @@ async function openParts(
   if (services.followedRows.mayExist) await services.holds.open();
 }
 
-function sayFarewell(channel: ControlChannel): Promise<boolean> {
+function spaceOf(
+  services: Services,
+  topicsExist: Promise<readonly TopicFacts[]>,
+): Pick<RoomServer, 'isStateFull' | 'makeSpace'> {
+  const { app, logs } = services;
+  const hasRooms = ({ name }: TopicFacts): boolean =>
+    app.topics.has(name) || name === stateTopicOf(app.name);
+  return {
+    isStateFull: () => logs.isStateFull,
+    makeSpace: async (room) =>
+      makeSpaceForState(services, (await topicsExist).filter(hasRooms), room),
+  };
+}
+
+async function leaveOthers(
+  { others, calls, presence }: Services,
+  channel: ControlChannel,
+): Promise<void> {
+  if (others) await others.list.leave();
+  calls?.close();
+  others?.rollCall.close();
+  if (!presence.hasPeers) return;
   const last = channel.send();
-  return channel.changes.until(() => channel.confirmed.number >= last, FAREWELL_MS);
+  await channel.changes.until(() => channel.confirmed.number >= last, FAREWELL_MS);
 }
 
 async function whenTopicsExist(

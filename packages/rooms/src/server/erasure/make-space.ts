@@ -4,7 +4,12 @@
  */
 import { recordKeyOf } from '../../records/keys.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { LeaderWatch } from '../log/leader-watch.ts';
 import { markHeader } from '../log/log-record.ts';
+import { PartitionClient } from '../log/partition-client.ts';
+import type { TopicFacts } from '../log/create-topics.ts';
+import type { Services } from '../services.ts';
+import { WorkBudget } from '../work-budget.ts';
 import { requestErasure } from './files.ts';
 
 const FREEING_MS_MAX = 30_000;
@@ -14,9 +19,29 @@ export async function makeSpace(partition: FollowedPartition, room: string): Pro
   // Only a store that is being built can still run out of space before it has read the log.
   if (!partition.hasCaughtUp) await partition.sync().catch(() => {});
   if (!partition.lacksSpace) return;
+  await eraseFromLog(client, room);
+  await changes.until(() => !partition.lacksSpace, FREEING_MS_MAX);
+}
+
+/** For when the store of the state topic has no space, so that a deletion can neither be noted nor find the room's partitions. */
+export async function makeSpaceForState(
+  { cluster, clock, logs }: Services,
+  topics: readonly TopicFacts[],
+  room: string,
+): Promise<void> {
+  const leaders = new LeaderWatch(cluster);
+  const brokers = { leaders, localBroker: undefined, commitBudget: new WorkBudget(clock) };
+  for (const { name, partitionCount } of topics)
+    for (let partition = 0; partition < partitionCount; partition++) {
+      const client = new PartitionClient(brokers, name, partition);
+      await eraseFromLog(client, room).finally(() => client.disconnect());
+    }
+  await logs.state.partition.changes.until(() => !logs.isStateFull, FREEING_MS_MAX);
+}
+
+async function eraseFromLog(client: PartitionClient, room: string): Promise<void> {
   const timestampMs = client.cluster.host.clock.wallTimeMs();
   const headers = [markHeader('deleted')];
   await client.append([{ key: recordKeyOf(room, ''), value: null, headers, timestampMs }]);
   await requestErasure(client.cluster, client.topic);
-  await changes.until(() => !partition.lacksSpace, FREEING_MS_MAX);
 }

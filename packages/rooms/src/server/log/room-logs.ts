@@ -79,6 +79,11 @@ export class RoomLogs {
     return this.at(this.#stateTopic, 0)!;
   }
 
+  /** False until the state topic is followed. */
+  get isStateFull(): boolean {
+    return this.#topics.get(this.#stateTopic)?.logs[0]?.partition.lacksSpace ?? false;
+  }
+
   /** Replaces a row of the state topic by what `next` makes of its latest text. Null deletes the row, and undefined leaves it. */
   changeState(
     room: string,

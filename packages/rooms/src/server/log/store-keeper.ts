@@ -42,8 +42,11 @@ export class StoreKeeper {
     this.firstId = options.firstId;
     this.#checkedTopicId = options.topicId;
     options.store.onFailure = (error) => this.#onFailure(error);
-    options.store.onFull = (isFull) =>
+    options.store.onFull = (isFull) => {
       parts.life.send({ type: isFull ? 'writes.held' : 'writes.released', reason: FULL });
+      // Even a short log may now take for ever.
+      if (isFull) parts.onSlow();
+    };
   }
 
   async load(): Promise<void> {
