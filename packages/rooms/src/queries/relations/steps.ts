@@ -59,7 +59,10 @@ export interface Branch {
   readonly above: number;
 }
 
-/** A link of an answer, with the number of its rows in a count. In a window that further rows follow, the last one's index key behind the link. */
+/** In front of the stored key of a row, it stands for that row's huge index key. No index key begins with it. */
+export const OF_ROW = '\n';
+
+/** A link of an answer, with the number of its rows in a count. In a window that further rows follow, the last one's index key behind the link, or `OF_ROW` and its key. */
 export type LinkSummary = readonly [link: string, countOrLast?: number | string];
 
 const LIMITS = {

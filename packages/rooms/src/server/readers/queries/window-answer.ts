@@ -22,6 +22,7 @@ import {
   type SnapshotTools,
   type Tools,
 } from './answer.ts';
+import { KEPT_LENGTH, beginningOf, copyOf } from './long-keys.ts';
 import { positionOf, summaryUpTo, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
 import { digestOfRows, lackedRows, seemsToHave } from './settled-rows.ts';
@@ -29,11 +30,10 @@ import type { Lending } from './shared-rows.ts';
 import { WindowSnapshot, type Place } from './window-snapshot.ts';
 
 /**
- * A few rows with huge texts must not use up their readers' memory. So a window whose index keys have more than so many
- * characters beyond `KEPT_LENGTH` keeps only their beginnings. It then has to read its rows again whenever one comes or changes.
+ * A window whose index keys have more than so many characters beyond `KEPT_LENGTH` keeps only their beginnings.
+ * It then has to read its rows again whenever one comes or changes.
  */
 const LONG_CHARACTERS_MAX = 256 * 1024;
-const KEPT_LENGTH = 1024;
 
 const excessOf = ({ indexKey }: Place): number => Math.max(0, indexKey.length - KEPT_LENGTH);
 
@@ -65,6 +65,8 @@ export class WindowAnswer implements Answer {
   #longCharacters = 0;
   /** How many of them are shortened. The last two never are, because the summary and the cursor need their keys. */
   #shortened = 0;
+  /** Whether even these two may be shortened, and the cursor may be beyond its row. Any change then makes it read its rows again. */
+  #isCondensed = false;
   /** The price of its steps since its work has begun. */
   #scanned = 0;
   /** How many records it has sent since the page fell behind, or since its last snapshot. Undefined while the page keeps up. */
@@ -109,6 +111,11 @@ export class WindowAnswer implements Answer {
     return summaryUpTo(this.#next && this.#places.at(-2)!.indexKey, this.#selection.isDescending);
   }
 
+  /** The last row, if more follow. */
+  get lastPlace(): Place | undefined {
+    return this.#next && this.#places.at(-2);
+  }
+
   get pastRows(): PastRows | undefined {
     return this.#snapshot?.rows;
   }
@@ -125,6 +132,7 @@ export class WindowAnswer implements Answer {
     this.#snapshot?.rows.doubt();
     this.#cursor = cursorOf(this.#outlet, this.#selection);
     this.#asleep = undefined;
+    this.#isCondensed = false;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }
 
@@ -140,8 +148,8 @@ export class WindowAnswer implements Answer {
   apply({ key, after, to }: RowChange): void {
     if (this.#asleep) return this.doubt();
     const placed = this.#cursor.find(after, to, this.#viewer);
-    if (!placed) this.#remove(key);
-    else if (this.#shortened > 0) this.doubt();
+    if (!placed) this.#drop(key);
+    else if (this.#shortened > 0 || this.#isCondensed) this.doubt();
     else this.#put(placed.indexKey, placed.row);
   }
 
@@ -167,6 +175,15 @@ export class WindowAnswer implements Answer {
     if (this.#sentCount !== undefined) this.#sentCount += records.length;
     if (!this.hasWork) this.#scanned = 0;
     outlet.send(records);
+  }
+
+  /** For an owner of many windows, which does not use `summary`. It then keeps no long index key at all. */
+  condense(): void {
+    if (this.#longCharacters === 0 || this.#lacksRows) return;
+    this.#shorten(this.#places.length);
+    this.#isCondensed = true;
+    const edge = this.#shortEdge(this.#cursor.edge);
+    this.#cursor.moveTo(edge && copyOf(edge));
   }
 
   close(): void {
@@ -252,7 +269,7 @@ export class WindowAnswer implements Answer {
       // A view that looks at more than its arguments may answer otherwise by now.
       const whole = row && new LogRecord({ room, row });
       const shown = whole && this.#viewer ? this.#viewer.view(whole) : whole;
-      if (!shown || digestTimeOf(shown) !== place.timestampMs) this.#remove(key);
+      if (!shown || digestTimeOf(shown) !== place.timestampMs) this.#drop(key);
       else if (this.#shortened === 0) this.#put(place.indexKey, shown);
       else if (shown.offset === place.offset) this.#note(key, shown);
       else this.doubt();
@@ -326,11 +343,16 @@ export class WindowAnswer implements Answer {
     if (this.#places.length > this.#selection.limit + 1)
       this.#set(this.#byKey, this.#places.pop()!.key, undefined);
     this.#note(key, row);
-    if (this.#longCharacters > LONG_CHARACTERS_MAX) this.#shorten();
+    if (this.#longCharacters > LONG_CHARACTERS_MAX) this.#shorten(this.#places.length - 2);
     const next = this.#next;
     if (next === undefined) return;
     this.#note(next.key);
     if (next.indexKey !== this.#cursor.edge) this.#cursor.moveTo(next.indexKey);
+  }
+
+  #drop(key: string): void {
+    if (this.#isCondensed && this.#byKey.has(key)) this.doubt();
+    else this.#remove(key);
   }
 
   #remove(key: string): void {
@@ -345,13 +367,11 @@ export class WindowAnswer implements Answer {
     if (next) this.#note(next.key);
   }
 
-  #shorten(): void {
-    for (let at = 0; at < this.#places.length - 2; at++) {
+  #shorten(count: number): void {
+    for (let at = 0; at < count; at++) {
       const place = this.#places[at]!;
       if (excessOf(place) === 0) continue;
-      // A slice would keep the whole text alive.
-      const indexKey = Array.from(place.indexKey.slice(0, KEPT_LENGTH)).join('');
-      this.#places[at] = { ...place, indexKey, isShortened: true };
+      this.#places[at] = { ...place, indexKey: beginningOf(place.indexKey), isShortened: true };
       this.#set(this.#byKey, place.key, this.#places[at]);
       if (this.#sent.get(place.key) === place) this.#set(this.#sent, place.key, this.#places[at]);
     }

@@ -1,14 +1,32 @@
 /** Reads the summary of a relation's answer. */
-import { partOfLink, type LinkSummary, type Step } from '../../../../queries/relations/steps.ts';
+import {
+  OF_ROW,
+  partOfLink,
+  type LinkSummary,
+  type Step,
+} from '../../../../queries/relations/steps.ts';
 import { partsOf, valueOfPart } from '../../../../queries/index-key.ts';
 import { isWithin, withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
 import { rangesUpTo, type KnownLinks } from '../coverage.ts';
 
-/** The result reads a list again only if it is another than last time. */
-export function linksReaderOf(step: Step): (links: readonly LinkSummary[]) => KnownLinks {
-  let last: readonly [readonly LinkSummary[], KnownLinks] | undefined;
+/** The result reads a list again only if it is another than last time, or names a row. */
+export function linksReaderOf(
+  step: Step,
+  indexKeyAt: (storedKey: string) => string | undefined,
+): (links: readonly LinkSummary[]) => KnownLinks {
+  let last: readonly [readonly LinkSummary[] | undefined, KnownLinks] | undefined;
   return (links) => {
-    if (last?.[0] !== links) last = [links, knownLinksOf(step, links)];
+    if (last?.[0] === links) return last[1];
+    let reusable: typeof links | undefined = links;
+    const whole = links.flatMap((it): LinkSummary[] => {
+      const [link, end] = it;
+      if (`${end}`[0] !== OF_ROW) return [it];
+      reusable = undefined;
+      const indexKey = indexKeyAt((end as string).slice(1));
+      // Without that row, the answer proves nothing about the link.
+      return indexKey ? [[link, indexKey.slice(partOfLink(step, link).length)]] : [];
+    });
+    last = [reusable, knownLinksOf(step, whole)];
     return last[1];
   };
 }

@@ -4,6 +4,8 @@
  */
 import type { Plan, PlannedBranch } from '../../../../queries/relations/plan.ts';
 import { chainOf, selectionOfChain, whyTooLarge } from '../../../../queries/relations/steps.ts';
+import { indexKeyOfRow } from '../../../../queries/row-keys.ts';
+import { keyInTable } from '../../../../queries/tables.ts';
 import { QUERY_ROWS_MAX, wholeTable, type Selection } from '../../../../queries/selection.ts';
 import { chainIn, nameOf } from '../../../../queries/virtual-topic.ts';
 import type { Loading, Room, RoomMessage } from '../../../api.ts';
@@ -59,11 +61,14 @@ export class RelatedStore<V> extends QueryStore<V> {
     super.follow(selection);
     const { answers, described } = this.held;
     const root = chainIn(selection)?.[0] ?? selection;
-    const window = this.#branches.map(({ step }, at): Followed => {
+    const window = this.#branches.map(({ step, relation }, at): Followed => {
       const related = selectionOfChain(chainOf(root, this.#branches, at));
       const name = nameOf(described.name, related);
       const release = answers.use(related);
-      answers.all.get(name)!.readLinks ??= linksReaderOf(step);
+      const answer = answers.all.get(name)!;
+      answer.readLinks ??= linksReaderOf(step, (key) =>
+        indexKeyOfRow(relation.of, step, keyInTable(key), answer.rows.get(key)),
+      );
       return { name, release };
     });
     this.#windows.unshift(window);

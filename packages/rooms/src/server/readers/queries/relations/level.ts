@@ -4,7 +4,7 @@
  */
 import { partsOf } from '../../../../queries/index-key.ts';
 import { countInFront, withPrefixes, type IndexRange } from '../../../../queries/ranges.ts';
-import { partOfLink, selectionOfLink } from '../../../../queries/relations/steps.ts';
+import { OF_ROW, partOfLink, selectionOfLink } from '../../../../queries/relations/steps.ts';
 import type { LinkSummary, Step } from '../../../../queries/relations/steps.ts';
 import { indexKeyOfRow, type RowsDescription } from '../../../../queries/row-keys.ts';
 import type { Selection } from '../../../../queries/selection.ts';
@@ -214,7 +214,10 @@ export class Level implements ChainLevel {
 
   #keepUp(group: Group): void {
     const { answer, link } = group;
-    if (answer instanceof WindowAnswer) answer.flush();
+    if (answer instanceof WindowAnswer) {
+      answer.flush();
+      answer.condense();
+    }
     const ranges = withPrefixes(this.step.prefixes, answer.ranges);
     group.intervals = this.#host.listen(this.step, group.intervals, ranges);
     const rangeBytes = COSTS.range + BYTES_PER_CHARACTER * link.length;
@@ -222,12 +225,16 @@ export class Level implements ChainLevel {
     const bytes = GROUP_BYTES + rangeBytes * this.step.ranges.length + 2 * answer.bytes;
     this.bytes += bytes - group.bytes;
     group.bytes = bytes;
-    const { count, last } = answer.summary!;
-    const end = count ?? last?.slice(this.#partOf(link).length);
+    const end = answer instanceof WindowAnswer ? this.#endOf(answer, link) : answer.summary!.count;
     this.#setSummary(link, end === undefined ? [link] : [link, end]);
     this.#touched.delete(group);
     if (answer.hasWork) this.#busy.add(group);
     else this.#busy.delete(group);
+  }
+
+  #endOf({ lastPlace }: WindowAnswer, link: string): string | undefined {
+    if (lastPlace?.isShortened) return OF_ROW + lastPlace.key;
+    return lastPlace?.indexKey.slice(this.#partOf(link).length);
   }
 
   #setSummary(link: string, now: LinkSummary | undefined): void {

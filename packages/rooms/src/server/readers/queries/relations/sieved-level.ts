@@ -22,6 +22,7 @@ import type { View } from '../../../admission/views.ts';
 import type { IndexCursor, PlacedRow, Viewer } from '../../../log/index-cursor.ts';
 import { LogRecord } from '../../../log/log-record.ts';
 import { cursorOf, type RowChange } from '../answer.ts';
+import { KEPT_LENGTH, beginningOf, edgeBehindBeginning } from '../long-keys.ts';
 import { summaryUpTo } from '../made-records.ts';
 import { viewerIn, type ChainLevel, type Intervals, type LevelHost } from './level.ts';
 import { Probes } from './probes.ts';
@@ -29,10 +30,12 @@ import { Probes } from './probes.ts';
 /** Of a candidate without its texts, and of each of its facts. */
 const CANDIDATE_BYTES = 384;
 const FACT_BYTES = 32;
+const RANK_DIGITS = 16;
 
 /** One version of a row. */
 interface Candidate {
   readonly key: string;
+  /** Of a long one, only the beginning, and a number that keeps the order in which the scan has found such rows. */
   readonly indexKey: string;
   readonly timestampMs: number;
   readonly facts: Facts;
@@ -45,6 +48,9 @@ const bytesOf = ({ key, indexKey, facts: { own, links } }: Candidate): number =>
   FACT_BYTES * (own.length + links.length) +
   2 * (key.length + indexKey.length + links.join('').length);
 
+const isLong = ({ indexKey }: { readonly indexKey: string }): boolean =>
+  indexKey.length > KEPT_LENGTH;
+
 export class SievedLevel implements ChainLevel {
   readonly table: RowsDescription;
   readonly #host: LevelHost;
@@ -52,7 +58,10 @@ export class SievedLevel implements ChainLevel {
   readonly #sieve: Sieve;
   readonly #view: View;
   readonly #viewer: Viewer | undefined;
-  readonly #cursor: IndexCursor;
+  #cursor: IndexCursor;
+  /** Whether the cursor may be beyond the last candidate, because that has a long index key. */
+  #isBeyond = false;
+  #longCount = 0;
   readonly #probes: readonly Probes<Candidate>[];
   /** In their order. Those that fail by their own fields are not kept. */
   readonly #candidates: Candidate[] = [];
@@ -97,7 +106,7 @@ export class SievedLevel implements ChainLevel {
   }
 
   get summary(): Summary {
-    const last = this.#next && this.#passing[this.#root.limit - 1]!.indexKey;
+    const last = this.#next && this.#wholeKeyOf(this.#passing[this.#root.limit - 1]!);
     return { ...summaryUpTo(last, this.#root.isDescending), links: [] };
   }
 
@@ -107,8 +116,9 @@ export class SievedLevel implements ChainLevel {
     for (const probes of this.#probes) if (probes.step.table === table) probes.apply(change);
     if (table !== this.#root.table) return;
     const placed = this.#cursor.find(after, this.#placeOf(after), this.#viewer);
-    if (placed) this.#put(placed);
-    else this.#remove(this.#byKey.get(key));
+    if (!placed) this.#remove(this.#byKey.get(key));
+    else if (this.#isBeyond || isLong(placed)) this.#beginAgain();
+    else this.#put(placed);
   }
 
   hasOnlyHiddenPartOf(row: LogRecord): boolean | undefined {
@@ -125,6 +135,7 @@ export class SievedLevel implements ChainLevel {
   }
 
   flush(): void {
+    if (this.#isBeyond && this.#lacksRows) this.#beginAgain();
     if (!this.#isProbing) this.#cutBehindWindow();
     if (this.#differs && this.#knowsWindow) this.#give();
     this.#atHand.clear();
@@ -167,6 +178,7 @@ export class SievedLevel implements ChainLevel {
   }
 
   #readCandidates(store: RoomStore, count: number): number {
+    if (this.#isBeyond) this.#beginAgain();
     // The steps grow while candidates fail.
     const wanted = this.#root.limit + 1 - this.#passing.length + this.#scanned;
     const { rows, cost } = this.#cursor.read(store, Math.min(count, wanted), this.#viewer);
@@ -218,10 +230,39 @@ export class SievedLevel implements ChainLevel {
     const next = this.#next;
     if (next === undefined) return;
     while (this.#candidates.at(-1) !== next) this.#remove(this.#candidates.at(-1));
-    if (next.indexKey !== this.#cursor.edge) this.#cursor.moveTo(next.indexKey);
+    const edge = isLong(next)
+      ? edgeBehindBeginning(next.indexKey, this.#root.isDescending)
+      : next.indexKey;
+    this.#isBeyond = isLong(next);
+    if (edge !== this.#cursor.edge) this.#cursor.moveTo(edge);
   }
 
-  #put({ indexKey, row }: PlacedRow): void {
+  #beginAgain(): void {
+    while (this.#candidates.length > 0) this.#remove(this.#candidates.at(-1));
+    this.#cursor = cursorOf(this.#host.outlet, this.#root);
+    this.#isBeyond = false;
+    this.#differs = true;
+  }
+
+  #keptKeyOf(placed: PlacedRow): string {
+    if (!isLong(placed)) return placed.indexKey;
+    const count = ++this.#longCount;
+    const rank = this.#root.isDescending ? Number.MAX_SAFE_INTEGER - count : count;
+    return beginningOf(placed.indexKey) + `${rank}`.padStart(RANK_DIGITS, '0');
+  }
+
+  #wholeKeyOf(candidate: Candidate): string {
+    if (!isLong(candidate)) return candidate.indexKey;
+    const { partition, room } = this.#host.outlet;
+    const { fields, indexing, prefixes } = this.#root;
+    const row = partition.askNow(({ rows }) => rows.get(room, candidate.key));
+    const shown = row && this.#view(new LogRecord({ room, row }));
+    const order = { fields, indexing, prefixes };
+    return indexKeyOfRow(this.table, order, keyInTable(candidate.key), shown) ?? candidate.indexKey;
+  }
+
+  #put(placed: PlacedRow): void {
+    const { row } = placed;
     const key = row.key!;
     const before = this.#byKey.get(key);
     const facts = factsOf(this.table, this.#sieve, row, this.#host.outlet.links);
@@ -230,6 +271,7 @@ export class SievedLevel implements ChainLevel {
     // A candidate that passes by its own fields needs no probes.
     const needed = ownVerdict ? { ...facts, links: [] } : facts;
     const timestampMs = digestTimeOf(row);
+    const indexKey = this.#keptKeyOf(placed);
     const candidate = { key, indexKey, timestampMs, facts: needed, passes: false };
     // This comes first, so that the probes of the former version go on.
     for (const [at, link] of needed.links.entries())
