@@ -1,6 +1,6 @@
 /** Turns the conditions of one query into ranges of parts (index-key.ts), and checks them against the schema. */
 import { INDEX_TYPES, problemOfType, type IndexValue, type RowFormat } from './field-types.ts';
-import { ABOVE, TEXT_GOES_ON, partOf, partOfKey, valueOfPart } from './index-key.ts';
+import { ABOVE, TEXT_GOES_ON, cutPartOf, partOf, partOfKey, valueOfPart } from './index-key.ts';
 import { IndexedField, orderedValueOf } from './indexed-field.ts';
 import type { IndexRange } from './ranges.ts';
 import type { Indexing } from './row-keys.ts';
@@ -41,6 +41,8 @@ export class Conditions {
   /** Set if the index cannot work, or if a value has a type that cannot match any row. */
   mismatch: string | undefined;
   indexing: Indexing;
+  /** Whether a test for equality takes the cut part of a long text (cut-keys.ts), which is as good, and short. */
+  cuts: boolean | undefined;
   readonly format: RowFormat | undefined;
   readonly #name: string;
 
@@ -69,9 +71,12 @@ export class Conditions {
   compare(field: string | undefined, condition: unknown): Compared {
     const name = field ?? 'key';
     const types = new Set<string>();
+    const isEqual = isValue(condition) || Object.hasOwn(condition as object, 'in');
     const equal = (value: unknown): IndexRange => {
       const part = (
-        field ? this.partOf(field, value) : typeof value === 'string' && partOfKey(value)
+        field
+          ? (this.cuts && isEqual && cutPartOf(value)) || this.partOf(field, value)
+          : typeof value === 'string' && partOfKey(value)
       ) as string;
       if (!part)
         this.check(
@@ -86,13 +91,12 @@ export class Conditions {
       types.add(type);
       return [part, part + ABOVE];
     };
-    if (isValue(condition)) return { ranges: [equal(condition)], isEqual: true };
+    if (isValue(condition)) return { ranges: [equal(condition)], isEqual };
     const ranges = rangesOf(condition as object, equal);
     this.check(
       ranges,
       `${name} takes gt, gte, lt and lte, or \`in\` with at most ${VALUES_MAX} values`,
     );
-    const isEqual = Object.hasOwn(condition as object, 'in');
     if (types.size > 1 && !isEqual)
       this.mismatch ??= `the bounds of ${name} must have one type, but have ${[...types].join(' and ')}`;
     return { ranges: ranges!, isEqual };

@@ -62,7 +62,7 @@ export function partOf(value: unknown): string | undefined {
 }
 
 /** As `partOf`, for a cut index key. */
-const cutPartOf = (value: unknown): string | undefined =>
+export const cutPartOf = (value: unknown): string | undefined =>
   typeof value === 'string' && value.length > SHORT_LENGTH_MAX
     ? partOfKey(`${value.slice(0, SHORT_LENGTH_MAX)}${hashOfText(value)}-${hashOfText(value, 1)}`)
     : partOf(value);

@@ -76,8 +76,10 @@ export function checkedSelectionOf(
   of: Indexed,
   options: QueryOptions = {},
   usualLimit = 0,
+  cuts?: boolean,
 ): CheckedSelection {
   const conditions = new Conditions(`${of?.name ?? of}`, of?.value);
+  conditions.cuts = cuts;
   const fields = checkedFieldsOf(conditions, of, options);
   const filtered: string[] = [];
   const noteField = (field: string): Predicate => ['in', filtered[filtered.push(field) - 1]!];

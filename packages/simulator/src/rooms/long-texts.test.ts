@@ -73,6 +73,22 @@ it('pages, mutations and server code sort long texts, also live and offline', as
   expect(page.errors).toEqual([]);
 });
 
+it('finds and counts texts that are too long for the name of a query', async () => {
+  const { world, put, page, room, list } = await start('abc', 90_000);
+  const [a, b] = [urlOf('a', 90_000), urlOf('b', 90_000)];
+  const all = await list({});
+  const [one, two] = [
+    await list({ where: { url: b } }),
+    await list({ where: { url: { in: [a, b] } } }),
+  ];
+  const counted = watched(count(room, links, { index, where: { url: b } }));
+  await put('c', 'b');
+  await world.until(() => counted().count === 2 && one() === 'b,c' && all() === 'a,b,c');
+  expect(two().split(',').sort()).toEqual(['a', 'b', 'c']);
+  expect(() => query(room, links, { index, where: { url: { gt: a } } })).toThrow(RangeError);
+  expect(page.errors).toEqual([]);
+});
+
 it('huge texts do not use up the memory of those who list them', async () => {
   const limits = { user: { memoryBytes: 1_500_000 } };
   const { world, put, page, list } = await start('jdgbiehafc', 90_000, limits);

@@ -42,10 +42,23 @@ export interface CheckedQuery extends CheckedSelection {
 
 export function checkedQueryOf(of: AnyTopic, options: unknown): CheckedQuery {
   const [own, planFor] = splitWith(of, options);
-  const checked = checkedSelectionOf(of, own, PAGE_LIMIT);
+  const checked = fittingSelectionOf(of, own, PAGE_LIMIT);
   const plan = planFor(checked.selection);
   return { ...checked, plan, mismatch: checked.mismatch ?? plan?.mismatch };
 }
+
+// `loadMore` adds digits.
+const isTooLarge = (name: string): boolean => utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX;
+
+/** Texts that are too long for a name are compared by their hashes, if the index and the query are as plain as in release 0.3.0. */
+const fittingSelectionOf: typeof checkedSelectionOf = (of, options, usualLimit) => {
+  const whole = checkedSelectionOf(of, options, usualLimit);
+  if (!whole.selection.indexing || !isTooLarge(nameOf(of.name, whole.selection))) return whole;
+  const { selection, previous } = checkedSelectionOf(of, options, usualLimit, true);
+  return (selection.indexing ?? selection.filter ?? selection.prefixes ?? previous)
+    ? whole
+    : { ...whole, selection: { ...selection, indexing: 'cut' } };
+};
 
 /** `wrap` gets the store of the rows from the start on. */
 export function queryWith<V>(
@@ -78,7 +91,7 @@ export function count<In, I extends Indexes, Out = unknown>(
   of: Queryable<In, Out, I>,
   filter?: NoInfer<Filter<In, I> | Filter<Out, I>>,
 ): LiveStore<CountSnapshot> {
-  const { selection, mismatch } = checkedSelectionOf(of, filter as Filter);
+  const { selection, mismatch } = fittingSelectionOf(of, filter as Filter);
   const empty = { count: 0, isComplete: false };
   if (mismatch !== undefined) return failedStoreOf<CountSnapshot>(room, of, mismatch, empty);
   return storeOf(room, of, selection, () => new CountStore(room, of, selection, empty));
@@ -127,8 +140,7 @@ export function storeOf<S extends SelectionStore<unknown, Loading>>(
     () => new Map<string, S>(),
   );
   if (!stores.has(name)) {
-    // `loadMore` adds digits.
-    if (utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX)
+    if (isTooLarge(name))
       throw new RangeError(
         `a query of ${of.name}: its values may take ${NAME_BYTES_MAX} bytes together`,
       );
