@@ -8,7 +8,7 @@ import { connect } from '../../packages/node/src/entries/index.ts';
 import { defineApp, topic } from '../../packages/rooms/src/entry.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { until } from '../support/until.ts';
-import { atEnd, connectTo, readPartition, targets } from './clusters.ts';
+import { atEnd, connectTo, readPartition, startMove, startOdradek, targets } from './clusters.ts';
 import { folderForTest } from './move-back.ts';
 import { MoveProcess } from './move-process.ts';
 
@@ -65,24 +65,28 @@ async function isHandlerIdle(brokers: string): Promise<boolean> {
   return !utf8Decode(progress.value!).includes('holder');
 }
 
-/** Copies all topics of the app into a data folder. */
-async function linkedFolder(from: string): Promise<string> {
-  const dataDir = await folderForTest();
-  await using broker = await startBroker({ dataDir, port: 0 });
-  const cluster = connectTo(broker.brokers);
-  const topics = ['messages', 'tasks', STATE];
+async function copyByLink(from: string, to: string, topics: string[]): Promise<void> {
+  const cluster = connectTo(to);
+  const name = `back-${topics.length}`;
   await createLink(cluster, {
-    name: 'back',
+    name,
     direction: 'from',
     addresses: [from],
     topics,
     groups: [],
     settings: new Map(),
   });
-  const link = async () => (await describeLinks(cluster, ['back']))[0]!;
+  const link = async () => (await describeLinks(cluster, [name]))[0]!;
   await expect.poll(link, SOON).toMatchObject({ topics: topics.map(() => ({ lag: 0 })) });
-  await promoteLink(cluster, 'back');
+  await promoteLink(cluster, name);
   await until(async () => (await link()).state === 'finished');
+}
+
+/** Copies all topics of the app into a data folder. */
+async function linkedFolder(from: string): Promise<string> {
+  const dataDir = await folderForTest();
+  await using broker = await startBroker({ dataDir, port: 0 });
+  await copyByLink(from, broker.brokers, ['messages', 'tasks', STATE]);
   return dataDir;
 }
 
@@ -171,3 +175,64 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
     expect([calls, ann.errors]).toEqual([['written hard'], []]);
   });
 });
+
+it('does not start at the target of a move before the switch', { timeout: 120_000 }, async () => {
+  const app = appWith(() => {});
+  const to = await startOdradek();
+  await using first = await startBroker({ app, port: 0 });
+  await first.room(ROOM).publish(messages, { value: 'before' });
+  const { move } = await startMove(connectTo(first.brokers), connectTo(to), ['messages', 'tasks']);
+  await move.follow(() => move.lag === 0);
+  const startEarly = async (): Promise<void> => {
+    await using early = await startGateway({ app, brokers: to });
+    await early.room(ROOM).publish(messages, { value: 'early' });
+  };
+  await expect(startEarly()).rejects.toThrow('`odradek move` has not finished');
+
+  await first.room(ROOM).publish(messages, { value: 'meanwhile' });
+  await move.switchOver();
+  await using gateway = await startGateway({ app, brokers: to });
+  expect(await gateway.room(ROOM).read(messages)).toMatchObject([
+    { value: 'before' },
+    { value: 'meanwhile' },
+  ]);
+});
+
+it('is not moved to a cluster on which it has run', { timeout: 120_000 }, async () => {
+  const app = appWith(() => {});
+  const to = await startOdradek();
+  await using first = await startBroker({ app, port: 0 });
+  await (await startGateway({ app, brokers: to })).stop();
+  const moving = startMove(connectTo(first.brokers), connectTo(to), ['messages', 'tasks']).then(
+    ({ move }) => move.follow(() => move.lag === 0),
+  );
+  await expect(moving).rejects.toThrow('has records that this move has not written');
+});
+
+it.each([0, 1, 5])(
+  'hands over what a program writes before the app starts, after a link that lacks %i records',
+  { timeout: 120_000 },
+  async (lostCount) => {
+    const calls: unknown[] = [];
+    const app = appWith(({ value }) => void calls.push(value));
+    await using first = await startBroker({ app, port: 0 });
+    const say = (value: string) => first.room(ROOM).publish(messages, { value });
+    await say('copied');
+    const dataDir = await folderForTest();
+    {
+      await using broker = await startBroker({ dataDir, port: 0 });
+      await copyByLink(first.brokers, broker.brokers, ['messages', 'tasks']);
+      for (let count = 0; count < lostCount; count++) await say('lost');
+      await until(async () => calls.length > lostCount && (await isHandlerIdle(first.brokers)));
+      await copyByLink(first.brokers, broker.brokers, [STATE]);
+      await using bus = await connect({ brokers: broker.brokers });
+      const raw = topic('messages', { key: 'string', value: 'json' });
+      for (const value of ['one', 'two']) await bus.send(raw, { key: ROOM, value });
+    }
+    calls.length = 0;
+    await using last = await startBroker({ app, dataDir, port: 0 });
+    await last.room(ROOM).publish(messages, { value: 'three' });
+    await until(() => calls.includes('three'));
+    expect(calls).toEqual(['one', 'two', 'three']);
+  },
+);

@@ -10,25 +10,16 @@ import { isForbiddenSetting } from '../admin/create-as-allowed.ts';
 import type { TopicMetadata } from '../cluster/cluster.ts';
 import { BrokerError } from '../errors/errors.ts';
 import { MoveRefused } from './move-refused.ts';
+import { WHILE_COPYING } from './while-copying.ts';
 
 type Configs = Readonly<Record<string, string>>;
 
 /** Keys of Odradek's own, which mean nothing at another cluster. */
 const OWN_PREFIX = 'odradek.';
 const ERASE = 'odradek.erase.request';
-const UNLIMITED = '9223372036854775807';
 const KAFKA_MESSAGE_BYTES = 1_048_588;
 
-/**
- * Temporary settings of the copy, until clients switch to the target cluster. With them, the copy accepts records with
- * old timestamps and keeps those timestamps. During that time, its maximum batch size is also raised to Kafka's default
- * if the source has a smaller one. `finishTopic` recognises these values and replaces them with those of the source.
- */
-const WHILE_COPYING: Configs = {
-  'message.timestamp.type': 'CreateTime',
-  'message.timestamp.before.max.ms': UNLIMITED,
-  'message.timestamp.after.max.ms': UNLIMITED,
-};
+/** Until the switch, the copy's maximum batch size is raised to Kafka's default if the source has a smaller one. */
 const SIZE = 'max.message.bytes';
 
 async function ownConfigs(admin: Admin, topic: string): Promise<Configs> {

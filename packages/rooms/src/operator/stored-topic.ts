@@ -1,5 +1,6 @@
 /** What a topic is like in the cluster, and how that differs from the app's description. */
 import type { Admin, Cluster, Keep } from '@odradek/client';
+import { WHILE_COPYING } from '@odradek/client/internals';
 import type { App } from '../app/rules.ts';
 
 const DAY_MS = 86_400_000;
@@ -12,6 +13,7 @@ const KEYS = [
   'retention.ms',
   'retention.bytes',
   'max.message.bytes',
+  ...Object.keys(WHILE_COPYING),
 ];
 
 export interface StoredTopic {
@@ -24,6 +26,8 @@ export interface StoredTopic {
   readonly keptMs: number;
   readonly keptBytes: number;
   readonly batchBytes: number;
+  /** Whether it has the settings that a move gives its copies until the switch. */
+  readonly isBeingMoved: boolean;
 }
 
 export async function storedTopic(
@@ -49,6 +53,9 @@ export async function storedTopic(
     keptMs: deletes ? limitOf('retention.ms') : Infinity,
     keptBytes: deletes ? limitOf('retention.bytes') : Infinity,
     batchBytes: limitOf('max.message.bytes'),
+    isBeingMoved: Object.entries(WHILE_COPYING).every(([key, value]) =>
+      entries.some((it) => it.name === key && it.isOverride && it.value === value),
+    ),
   };
 }
 

@@ -10,6 +10,7 @@ import { Changes, retryPauseMs } from '../waiting.ts';
 import { Gaps } from './gaps.ts';
 import { LostDeletions } from './lost-deletions.ts';
 import { reportMissed } from './missed-records.ts';
+import { startOfLaterRecords } from './later-records.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
 import {
@@ -81,7 +82,7 @@ export class PartitionHandler {
   async open(): Promise<void> {
     for (;;) {
       const stored = await this.#progress();
-      const place = await this.#placeOf(stored);
+      const place = await this.#placeAfterMove(stored);
       const isSameLog = place.next === stored.next;
       if (isSameLog && this.parts.calls.handler.previous === (stored.shelf !== undefined)) return;
       const progress = isSameLog ? stored : { topicId: this.partition.topicId, ...place };
@@ -219,6 +220,16 @@ export class PartitionHandler {
     if (topicId === partition.topicId && (await partition.reach(next - 1))) return { next, open };
     if (topicId !== partition.topicId) return { next: 0, open: [] };
     return { next: end, open: open.filter((offset) => offset < end) };
+  }
+
+  /** A link may have lost the last records, and a Kafka program may have given their offsets to new ones before the app started. */
+  async #placeAfterMove(stored: Progress): Promise<Pick<Progress, 'next' | 'open'>> {
+    const place = await this.#placeOf(stored);
+    const storedMs = await this.#row.storedMsBeforeMove();
+    if (storedMs === undefined) return place;
+    const range = { from: stored.start ?? 0, until: place.next };
+    const next = await startOfLaterRecords(this.partition, range, storedMs);
+    return { next, open: place.open.filter((offset) => offset < next) };
   }
 
   async #work(claimed: Progress, claimedMs: number): Promise<void> {

@@ -3,6 +3,7 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import type { Random } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import { PROGRESS_ROOM } from '../log/handler-rows.ts';
+import { mayHaveMovedSince } from '../log/lineage.ts';
 import type { Place } from '../log/log-port.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
 import type { LogEnds } from './log-ends.ts';
@@ -100,6 +101,13 @@ export class ProgressRow {
     // A handler that has not worked yet has no `sinceMs`, and neither has one of an earlier release.
     this.latest = stored && { sinceMs: stored.oldestMs ?? row!.timestampMs, ...stored };
     return this.latest;
+  }
+
+  /** When it was stored, if the app may have moved since. */
+  async storedMsBeforeMove(): Promise<number | undefined> {
+    const { state } = this.#logs;
+    const row = await state.partition.row(PROGRESS_ROOM, this.#key);
+    return row && (await mayHaveMovedSince(state, row.offset)) ? row.timestampMs : undefined;
   }
 
   /** Returns what it has stored. Undefined if the row is not `expected` any more. */

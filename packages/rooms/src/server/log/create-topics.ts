@@ -42,6 +42,9 @@ export const stateTopicOf = (appName: string): string => `odradek.rooms.${appNam
 /** Has no records. Each of its partitions stands for a share of the rooms. */
 export const sharesTopicOf = (appName: string): string => `odradek.rooms.${appName}.shares`;
 
+const BEING_MOVED =
+  "`odradek move` has not finished copying the app to this cluster: start the servers here when that command has ended. If you have given up the move, delete the app's topics here";
+
 interface Wanted extends TopicSettings {
   readonly name: string;
   readonly configs: Readonly<Record<string, string>>;
@@ -92,6 +95,8 @@ export async function createTopics(
       const isNew = code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
       if (isNew) await create(options, topic);
       const stored = await storedTopic(cluster, admin, name);
+      if (name === stateTopicOf(app.name) && stored.isBeingMoved)
+        throw new RoomsConfigError(BEING_MOVED);
       if (isNew && topic.keep === undefined) tellRetention(stored, logger);
       // The hosts of actors choose their partitions.
       if (app.topics.has(name) && !name.startsWith(ACTOR_TOPICS))

@@ -56,6 +56,11 @@ export function identityOf(
   };
 }
 
+/** Whether the app may have moved since the state topic's record at this offset was written. */
+export async function mayHaveMovedSince({ partition }: RoomLog, offset: number): Promise<boolean> {
+  return ((await partition.row(ROOM, KEY))?.offset ?? -1) > offset;
+}
+
 /** Whether the state topic is a copy, although a topic of the app is not. To be asked before `noteLineage`. */
 export async function isStateReplaced(
   { partition }: RoomLog,
