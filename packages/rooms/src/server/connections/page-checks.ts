@@ -3,6 +3,7 @@ import { joined } from '@odradek/ports/joined';
 import { problemOfRoom } from '../../records/keys.ts';
 import { frameHead } from '../../wire/frames.ts';
 import { DENIED_MS, type FromPage, type FromServer, type MessageOf } from '../../wire/messages.ts';
+import { afterDeletion } from '../erasure/unfinished.ts';
 import { countDoubted } from '../log/bridged-calls.ts';
 import { deletedMs, erasedMs, verify, type Claim, type Verification } from '../log/history.ts';
 import { lostCalls, restartedMs } from '../log/lost-calls.ts';
@@ -138,6 +139,9 @@ export class PageChecks {
   /** A page that does not know which of its writes are calls in a database resends those in doubt, as if the log had lost them. */
   async #verify(claim: Claim, knowsCalls: boolean): Promise<Verification> {
     const { services, allowance } = this.#page;
+    // A page that hears of a deletion in one topic asks about all others, which that may not have reached yet.
+    const deleted = afterDeletion(services, claim.room);
+    if (deleted) await deleted;
     const logged = await verify(services.logs, claim);
     const untilMs = await restartedMs(services, claim.topic);
     const verification = { ...logged, restartedMs: untilMs };

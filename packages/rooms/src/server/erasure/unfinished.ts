@@ -17,6 +17,7 @@ import { inSteps } from './steps.ts';
 const NOTES = '\u0000unfinished';
 /** An erasure may wait long for a store that is being built. After this time the next ones begin beside it. */
 const HEAD_START_MS = 250;
+const DELETION_WAIT_MS = 2000;
 const PAUSES = { firstMs: 60_000, maxMs: 3_600_000 };
 
 export interface RoomDeletion {
@@ -79,6 +80,14 @@ export async function hasNote({ logs }: Services, notes: string, key: string): P
 
 export const isBeingDeleted = (services: Services, room: string): Promise<boolean> =>
   hasNote(services, NOTES, keyOfRoom(room));
+
+/** Waits a short while for a deletion of the room that this server knows to be under way. Undefined if there is none. */
+export function afterDeletion({ logs }: Services, room: string): Promise<unknown> | undefined {
+  const { partition } = logs.state;
+  const isDone = (): boolean =>
+    !partition.peek(({ rows }) => rows.get(NOTES, keyOfRoom(room)))?.record.value;
+  return isDone() ? undefined : partition.changes.until(isDone, DELETION_WAIT_MS);
+}
 
 /** A call that is repeated replaces the note of the earlier one. */
 function keyOf(erasure: Erasure): string {
