@@ -202,7 +202,8 @@ it('is not moved to a cluster on which it has run', { timeout: 120_000 }, async 
   const app = appWith(() => {});
   const to = await startOdradek();
   await using first = await startBroker({ app, port: 0 });
-  await (await startGateway({ app, brokers: to })).stop();
+  await using early = await startGateway({ app, brokers: to });
+  await early.room(ROOM).read(messages);
   const moving = startMove(connectTo(first.brokers), connectTo(to), ['messages', 'tasks']).then(
     ({ move }) => move.follow(() => move.lag === 0),
   );
