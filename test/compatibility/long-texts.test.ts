@@ -62,5 +62,6 @@ it('a page of 0.3.0 gets full windows of long texts, and finds one', async () =>
   expect(await shown({ limit: 3 })).toBe('abc');
   expect(await shown({ limit: 3, order: 'desc' })).toMatch(/^[a-g]{3}$/);
   expect(await shown({ where: { url: urlOf('d') } }, () => put('h', 'd'))).toBe('dh');
+  expect(await shown({ where: { url: 'x y'.repeat(30_000) } })).toBe('');
   expect(page.errors).toEqual([]);
 });
