@@ -264,7 +264,10 @@ it.each(['plans', 'writes'])(
     await world.until(() => asked > 0);
     if (phase === 'writes') while (!(await inAll(valuesIn)).some(({ length }) => length === 1));
     other.kill();
-    expect(await run(erased)).toMatchObject({ isErased: true, records: 2 * ROOMS.length });
+    expect(await run(erased)).toMatchObject({
+      records: 2 * ROOMS.length,
+      remaining: [{ until: expect.stringContaining(`server ${other.machine} answers`) }],
+    });
     expect(unerased.size).toBe(0);
     await inAll(async (name) => {
       expect(await valuesIn(name)).toEqual(['bob']);

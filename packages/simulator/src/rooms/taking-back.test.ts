@@ -337,7 +337,10 @@ describe('erasing an author', () => {
         .catch(() => {});
       await world.wait(delayMs);
       world.servers[0]!.kill();
-      expect((await run(server(1).eraseAuthor('ann', byLastAuthor))).isErased).toBe(true);
+      // Only the store of the killed server is left.
+      expect((await run(server(1).eraseAuthor('ann', byLastAuthor))).remaining).toMatchObject([
+        { until: expect.stringContaining(`server ${world.servers[0]!.machine} answers`) },
+      ]);
       await world.wait(5000);
       expect([await logged('notes'), await logged('cards')]).toEqual(['b', 'old,kept']);
       expect(await run(server(1).room(ROOM).read(cards))).toMatchObject([{ key: 'shared' }]);
