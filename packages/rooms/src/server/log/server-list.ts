@@ -27,6 +27,8 @@ export interface PlaceOfStores {
 
 interface Row {
   readonly server: string;
+  /** The id of the state topic. A move or a link copies the rows of servers that stay with the former cluster. */
+  readonly log?: string;
   /** When an erasure first got no word from it. */
   readonly missedMs?: number;
 }
@@ -102,7 +104,8 @@ export class ServerList {
       const listed = { ...(JSON.parse(utf8Decode(value!)) as Row), place: key! };
       if (listed.server === serverId || listed.place === place?.name) continue;
       const isOverdue = clock.wallTimeMs() - (listed.missedMs ?? Infinity) > MISSED_MS_MAX;
-      if (isOverdue || place?.isDeleted?.(listed.place)) await this.#remove(listed);
+      const isLeftBehind = (listed.log ?? partition.topicId) !== partition.topicId;
+      if (isOverdue || isLeftBehind || place?.isDeleted?.(listed.place)) await this.#remove(listed);
       else others.push(listed);
     }
     return others;
@@ -111,7 +114,8 @@ export class ServerList {
   /** Also adds a server that fell silent before it was in the list. */
   noteMissed({ place, server, missedMs }: ListedServer): Promise<void> {
     const { logs, clock } = this.#parts;
-    const row: Row = { server, missedMs: missedMs ?? Math.floor(clock.wallTimeMs()) };
+    const log = logs.state.partition.topicId;
+    const row: Row = { server, log, missedMs: missedMs ?? Math.floor(clock.wallTimeMs()) };
     const text = JSON.stringify(row);
     return logs.changeState(ROOM, place, (stored) =>
       stored === undefined || (stored !== text && isOf(stored, server)) ? text : undefined,
@@ -121,8 +125,9 @@ export class ServerList {
   async #enter(): Promise<void> {
     const { serverId, place, logs } = this.#parts;
     if (place === undefined) return;
-    const text = JSON.stringify({ server: serverId } satisfies Row);
-    await logs.state.partition.sync();
+    const { partition } = logs.state;
+    await partition.sync();
+    const text = JSON.stringify({ server: serverId, log: partition.topicId } satisfies Row);
     await logs.changeState(ROOM, place.name, (stored) =>
       stored === text || this.#phase === 'left' ? undefined : text,
     );
