@@ -14,7 +14,9 @@ const chat = topic<Essay>('chat', { keep: 'forever', partitions: 1 });
 const essays = table<Essay>(book, 'essays', { indexes: { byPoints: ['points'] } });
 const unindexed = table<Essay>(book, 'essays');
 
-const appOf = (topics: Parameters<typeof defineApp>[0]['topics']) =>
+const appOf = (
+  topics: Record<string, typeof book | typeof chat | typeof essays | typeof unindexed>,
+) =>
   defineApp({
     topics,
     authenticate: (_, { token }) => ({ id: token! }),
