@@ -430,6 +430,31 @@ it.each([false, true])(
   },
 );
 
+it.each([false, true])(
+  'after a rollback, open answers are complete once the last newer row is rewritten (view: %s)',
+  async (hasView) => {
+    const { deploy, open, world, run, server, old } = await start(true, hasView);
+    const room = () => server().room(ROOM);
+    const readers = READERS.filter(([name]) => !/events|timeline/.test(name));
+    await deploy();
+    const tabs = [];
+    for (const set of [...readers.map((it) => [it]), readers]) tabs.push(await open(set));
+    await world.wait(3000);
+
+    await run(room().publish(old.tasks, { key: 'c', value: { n: 4, text: 'new' } }));
+    await world.wait(10_000);
+    expect(tabs.flatMap((it) => it.faults())).toEqual([]);
+
+    for (const to of [old.tasks, old.notes, old.plain])
+      await run(room().publish(to, { key: 'b', value: { n: 2, text: 'new', of: 'a' } }));
+    await world.wait(10_000);
+    const snapshots = tabs.flatMap((tab) => tab.snapshots.map((it) => it() as Snapshot));
+    const incomplete = [...readers, ...readers].filter((_, at) => !isComplete(snapshots[at]!));
+    expect(incomplete.map(([name]) => name)).toEqual([]);
+    expect(tabs.flatMap((it) => it.faults())).toEqual([]);
+  },
+);
+
 const BY_FIELDS: Reader[] = [
   ['totals', '', (room, { plain }) => totals(room, plain, { by: 'text', sum: ['n'] })],
   ['a filter', '', (room, { plain }) => ask(room, plain, { filter: { text: 'old', n: 1 } })],

@@ -32,6 +32,9 @@ import type { QueryState } from './query-state.ts';
 import { QueryViewer, type ViewerOwner } from './query-viewer.ts';
 import type { RangeListener, RoomQueries } from './room-queries.ts';
 
+/** After a rollback, a bridge rewrites all newer rows, and each of them must not cost a scan. */
+const ASK_AGAIN_MS = 5000;
+
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
   /** These two are as in `follow`. */
@@ -59,6 +62,7 @@ export class LiveQuery
   readonly #persistence: Persistence;
   /** As in `Member`. */
   missedMoments = 0;
+  #willAskAgain: true | undefined;
   readonly #holdings: QueryHoldings;
   readonly #viewer: QueryViewer;
   readonly #tools: AnswerTools;
@@ -154,6 +158,7 @@ export class LiveQuery
 
   override save(): SavedRequest | undefined {
     if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
+    if (this.#willAskAgain) return undefined;
     const { told, wishes, stamp, timeShift, lacksNewerRows } = this.#sender;
     const shift = timeShift?.stamp;
     const answer = {
@@ -262,6 +267,28 @@ export class LiveQuery
     this.move();
   }
 
+  /** Only a new scan can tell whether that was the last one. */
+  onNewerRowGone(): void {
+    const { lacksNewerRows, wishes } = this.#sender;
+    if (!lacksNewerRows || wishes.changes === false || this.#willAskAgain) return;
+    this.#willAskAgain = true;
+    const { id, membership } = this.parts;
+    const askAgain = (): void => {
+      if (this.#state.phase === 'ended') return;
+      this.#copy.beforeFailure();
+      const reason = 'the rows of a newer version have changed';
+      membership.page.output.send({
+        type: 'failed',
+        id,
+        errorName: 'Unavailable',
+        reason,
+        isMoved: true,
+      });
+      this.end();
+    };
+    membership.page.changes.pause(ASK_AGAIN_MS).then(askAgain, () => {});
+  }
+
   stayBehind(): void {
     this.#sender.stop();
     this.onOvertaken();
@@ -273,6 +300,7 @@ export class LiveQuery
 
   onDeleted(): void {
     this.startAgain('deleted');
+    this.onNewerRowGone();
   }
 
   move(): void {

@@ -43,6 +43,8 @@ export interface Member {
   onErasure(mark: LogRecord): void;
   /** A row of this table has been written in a later version than the app's. */
   onNewerRow(table: string): void;
+  /** Such a row has been replaced or deleted. */
+  onNewerRowGone(): void;
   onDeleted(): void;
   giveUp(error: unknown): void;
 }
@@ -122,6 +124,10 @@ export class PageQueries {
 
   onNewerRow(table: string): void {
     for (const member of this.#all()) member.onNewerRow(table);
+  }
+
+  onNewerRowGone(): void {
+    for (const member of this.#all()) member.onNewerRowGone();
   }
 
   onDeleted(): void {

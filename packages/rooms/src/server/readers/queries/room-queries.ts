@@ -164,7 +164,10 @@ export class RoomQueries implements RoomListener {
   }
 
   #onChange(...rows: [before: StoredRow | undefined, after: StoredRow | undefined]): void {
-    if (rows[1] !== undefined) this.#noteIfNewer(rows[1]);
+    // Such a row has no place in an index, so it touches no range.
+    if (this.#isNewer(rows[1]))
+      for (const page of this.#pages.values()) page.onNewerRow(tableOfKey(rows[1]!.record.key));
+    else if (this.#isNewer(rows[0])) for (const page of this.#pages.values()) page.onNewerRowGone();
     if (this.#children?.note(...rows)) return;
     const key = (rows[0] ?? rows[1])!.record.key!;
     if (!this.#tables.has(tableOfKey(key))) return;
@@ -172,14 +175,15 @@ export class RoomQueries implements RoomListener {
     this.#deliver({ key, before, after }, undefined);
   }
 
-  /** Such a row has no place in an index, so it touches no range. */
-  #noteIfNewer({ record }: StoredRow): void {
-    const version = versionOf(record);
-    if (version === 1 || record.value === null) return;
-    const table = tableOfKey(record.key);
-    const described = this.#partition.tableOf(table) as IndexedTable | undefined;
-    if (version > (described?.version ?? 1))
-      for (const page of this.#pages.values()) page.onNewerRow(table);
+  /** Whether the row has a later version than the app's. */
+  #isNewer(row: StoredRow | undefined): boolean {
+    if (row === undefined || row.record.value === null) return false;
+    const version = versionOf(row.record);
+    if (version === 1) return false;
+    const described = this.#partition.tableOf(tableOfKey(row.record.key)) as
+      | IndexedTable
+      | undefined;
+    return version > (described?.version ?? 1);
   }
 
   /** With `affected`, only a parent has changed, and only these queries hear of it. */
