@@ -524,6 +524,34 @@ it.each([
   },
 );
 
+it('a stored answer from before a deploy raises no error if the new one arrives with it', async () => {
+  const { world, open, settle, restart, newer } = await start(false, true);
+  const readers: Reader[] = [
+    ['totals', '', (room, { notes }) => totals(room, notes, { by: 'text' })],
+    ['a filter', '', (room, { notes }) => ask(room, notes, { filter: { n: 1 } })],
+  ];
+  const { page } = await open(readers);
+  await settle();
+  page.crash();
+  await restart(newer.app);
+
+  class BusyFront extends page.client.RoomFront {
+    override attach(...args: Parameters<InstanceType<typeof page.client.RoomFront>['attach']>) {
+      const end = super.attach(...args);
+      const waiting: Parameters<typeof end.receive>[0][] = [];
+      function receive(messages: (typeof waiting)[number]): void {
+        if (waiting.push(messages) === 1)
+          void world.scheduler.sleep(500).then(() => end.receive(waiting.splice(0).flat()));
+      }
+      return { ...end, receive };
+    }
+  }
+  page.client = { ...page.client, RoomFront: BusyFront };
+  const tab = await open(readers, page, newer);
+  await settle();
+  expect(statesOf(tab)).toEqual([true, true]);
+});
+
 describe.each(['plain', 'tasks', 'notes'] as const)('a loop over %s, under a view', (name) => {
   function follow(room: Room, of: Release['tasks'], from: unknown = 'earliest') {
     const rows = new Map<string, number>();

@@ -331,7 +331,9 @@ export class Answer {
     if (change) this.#versions = change.versions;
     if (!this.#versions || !(needsValues(selection) || chainIn(selection))) return false;
     const namesFields = !!(selection.filter ?? selection.grouping);
-    const isComing = !this.#isLive && this.#room.status().connection !== 'offline';
+    // A stored answer can still wait here when the server's has arrived behind it.
+    const isComing =
+      this.#arrived.length > 1 || (!this.#isLive && this.#room.status().connection !== 'offline');
     return this.#room.misreads(this.#topic, this.#versions, namesFields, isComing);
   }
 
