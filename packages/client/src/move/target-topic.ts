@@ -10,7 +10,7 @@ import { isForbiddenSetting } from '../admin/create-as-allowed.ts';
 import type { TopicMetadata } from '../cluster/cluster.ts';
 import { BrokerError } from '../errors/errors.ts';
 import { MoveRefused } from './move-refused.ts';
-import { WHILE_COPYING } from './while-copying.ts';
+import { WHILE_COPYING, WHILE_COPYING_BEFORE } from './while-copying.ts';
 
 type Configs = Readonly<Record<string, string>>;
 
@@ -97,7 +97,9 @@ async function refusedConfigs(
  */
 export async function finishTopic(source: Admin, target: Admin, name: string): Promise<void> {
   const copied = await ownConfigs(target, name);
-  if (Object.entries(WHILE_COPYING).some(([key, value]) => copied[key] !== value)) return;
+  const has = (configs: Configs): boolean =>
+    Object.entries(configs).every(([key, value]) => copied[key] === value);
+  if (!has(WHILE_COPYING) && !has(WHILE_COPYING_BEFORE)) return;
   const configs = await ownConfigs(source, name);
   const changes: Record<string, ConfigChange> = {};
   for (const key of [...Object.keys(WHILE_COPYING), SIZE]) changes[key] = configs[key] ?? null;

@@ -5,6 +5,13 @@
  */
 export const WHILE_COPYING: Readonly<Record<string, string>> = {
   'message.timestamp.type': 'CreateTime',
-  'message.timestamp.before.max.ms': '9223372036854775807',
+  // It is as good as no limit, and differs from what earlier releases have set. Their copies must keep opening, even if the move has never ended.
+  'message.timestamp.before.max.ms': '9000000000000000',
   'message.timestamp.after.max.ms': '9223372036854775807',
+};
+
+/** The same, as release 0.3.0 and earlier ones have set them. */
+export const WHILE_COPYING_BEFORE: typeof WHILE_COPYING = {
+  ...WHILE_COPYING,
+  'message.timestamp.before.max.ms': '9223372036854775807',
 };
