@@ -92,6 +92,11 @@ const BUGS: readonly RoomEdit[] = [
     file: `${ROOMS}/server/connections/page-reads.ts`,
     find: "if ('after' in message &&",
     replace: "if (!PLANTED && 'after' in message &&",
+    also: {
+      file: `${ROOMS}/client/session/erasure-check.ts`,
+      find: 'if (after === undefined) return;',
+      replace: 'if (PLANTED || after === undefined) return;',
+    },
   },
   {
     name: 'releases.unknownFieldLost',

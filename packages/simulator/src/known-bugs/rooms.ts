@@ -14,7 +14,11 @@ export interface RoomBug extends Pick<KnownBug, 'name' | 'what' | 'edits'> {
 
 const ROOMS = 'packages/rooms/src';
 
-export type RoomEdit = Omit<RoomBug, 'edits'> & SourceEdit;
+export type RoomEdit = Omit<RoomBug, 'edits'> &
+  SourceEdit & {
+    /** For a bug that a second guard would hide. */
+    readonly also?: SourceEdit;
+  };
 
 const BUGS: readonly RoomEdit[] = [
   {
@@ -210,9 +214,13 @@ const BUGS: readonly RoomEdit[] = [
   },
 ];
 
-export function roomBugOf({ file, find, replace, ...bug }: RoomEdit): RoomBug {
+export function roomBugOf({ file, find, replace, also, ...bug }: RoomEdit): RoomBug {
   const isPlanted = `(globalThis.plantedBug === '${bug.name}')`;
-  return { ...bug, edits: [{ file, find, replace: replace.replaceAll('PLANTED', isPlanted) }] };
+  const edits = [{ file, find, replace }, ...(also ? [also] : [])];
+  return {
+    ...bug,
+    edits: edits.map((it) => ({ ...it, replace: it.replace.replaceAll('PLANTED', isPlanted) })),
+  };
 }
 
 export const ROOM_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);
