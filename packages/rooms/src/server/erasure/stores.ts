@@ -80,6 +80,7 @@ function linkedEraser(services: Services): Call<ErasedScope, Linked> {
 
 async function eraseForOthers(services: Services, scope: ErasedScope): Promise<void> {
   const { shares, storeWaits } = services;
+  doubtLeaders(services, scope);
   const erased = eraseOwn(services, scope, (it) =>
     scope.isOfEvent ? whenErasedIfDue(it) : it.whenErased(),
   );
@@ -89,6 +90,15 @@ async function eraseForOthers(services: Services, scope: ErasedScope): Promise<v
     throw mayStillBeStored(shares?.address, messageOf(cause), { cause });
   });
   await storeWaits.unlessDiskHangs(explained);
+}
+
+/** A former leader that is cut off from its cluster still answers, with a log that ends in front of the erasure. */
+function doubtLeaders({ logs }: Services, { room, except = [], isOfEvent }: ErasedScope): void {
+  for (const { partition } of [logs.state, ...logs.all()]) {
+    const { client, hasRows } = partition;
+    if (except.includes(client.topic) || (isOfEvent && hasRows)) continue;
+    if (room === undefined || logs.isInPartition(room, client)) partition.doubtLeader();
+  }
 }
 
 /** A server has recent events in memory until it reads the erasure. */

@@ -235,6 +235,11 @@ export class FollowedPartition {
     await this.#readUpTo(await this.#end.ask());
   }
 
+  /** The next `sync` does not take the word of a broker that may have been replaced as the leader. That costs a mark. */
+  doubtLeader(): void {
+    this.#end.doubt();
+  }
+
   /** All that was acknowledged before the call lies below the result. Unlike `sync`, it does not wait for the store. */
   async endOffset(): Promise<number> {
     const end = await this.#end.ask();

@@ -1,5 +1,6 @@
 /** Finds out where a log ends, with one request for all who ask together. */
 import { sharingRuns, type Changes } from '../waiting.ts';
+import { LeaderReplaced } from './leader-watch.ts';
 import { emptyMark } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 
@@ -8,7 +9,9 @@ const INTERVAL_MS = 1000;
 
 export class LogEnd {
   /** Resolves with the answer of a request that was sent after the call. */
-  readonly ask: () => Promise<number> = sharingRuns(() => this.#client.offsetAt('end'));
+  readonly ask: () => Promise<number> = sharingRuns(() =>
+    this.#settledDoubts === this.#doubts ? this.#client.offsetAt('end') : this.#settleDoubts(),
+  );
   /** How many marks `prove` has sent. */
   proofCount = 0;
   readonly #client: PartitionClient;
@@ -16,6 +19,8 @@ export class LogEnd {
   #sentMs = -Infinity;
   /** The mark that has not been sent yet, which all callers share. */
   #next: Promise<number> | undefined;
+  #doubts = 0;
+  #settledDoubts = 0;
 
   constructor(client: PartitionClient, changes: Changes) {
     this.#client = client;
@@ -30,11 +35,30 @@ export class LogEnd {
     return (this.#next ??= this.#append());
   }
 
+  /** Makes `ask` as certain as `prove`, until it has once succeeded. A single broker has no former leader. */
+  doubt(): void {
+    if (this.#client.cluster.nodeIds.length > 1) this.#doubts++;
+  }
+
+  async #settleDoubts(): Promise<number> {
+    const doubts = this.#doubts;
+    const end = await this.#mark().catch((error: unknown) => {
+      if (!(error instanceof LeaderReplaced)) throw error;
+      return this.#mark();
+    });
+    this.#settledDoubts = doubts;
+    return end;
+  }
+
   async #append(): Promise<number> {
     const { clock } = this.#client.cluster.host;
     await this.#changes.pause(Math.max(0, this.#sentMs + INTERVAL_MS - clock.monotonicMs()));
     [this.#next, this.#sentMs] = [undefined, clock.monotonicMs()];
     this.proofCount++;
-    return this.#client.append([emptyMark(clock.wallTimeMs())]);
+    return this.#mark();
+  }
+
+  #mark(): Promise<number> {
+    return this.#client.append([emptyMark(this.#client.cluster.host.clock.wallTimeMs())]);
   }
 }

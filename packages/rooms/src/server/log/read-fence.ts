@@ -27,6 +27,8 @@ export class ReadFence {
   #noticeCount = 1;
   /** How many notices the server had read when it last began to catch up with a partition. */
   readonly #heeded = new WeakMap<FollowedPartition, number>();
+  /** The number of the last notice that came without a lease. Its erasure may have gone on without asking this server. */
+  #lastUnaskedNotice = 0;
   #hasErased = false;
 
   constructor(channel: ControlChannel, clock: Clock, servers: ServerList) {
@@ -69,6 +71,7 @@ export class ReadFence {
     if (isGivenUp() || this.#heeded.get(partition) === count) return;
     // A store that is being built fails here, as it would in the read.
     await partition.ask(() => {});
+    if ((this.#heeded.get(partition) ?? 0) < this.#lastUnaskedNotice) partition.doubtLeader();
     await Promise.all([partition.sync(), this.#servers.whenEntered()]);
     this.#heeded.set(partition, Math.max(count, this.#heeded.get(partition) ?? 0));
   }
@@ -79,6 +82,7 @@ export class ReadFence {
 
   #onNotice(): void {
     this.#noticeCount++;
+    if (!this.#hasLease(this.#clock.monotonicMs())) this.#lastUnaskedNotice = this.#noticeCount;
     this.#servers.enterAgain();
   }
 }
