@@ -21,17 +21,20 @@ export interface StoreFolder {
   readonly volume: Volume;
   /** Undefined if the stores are in memory. */
   readonly directory?: string;
+  /** Whether `close` deletes the stores. */
+  readonly isTemporary: boolean;
   close(): Promise<void>;
 }
 
 /** Only a broker has its stores in memory. */
 export function placeOf(
-  { directory }: StoreFolder,
+  { directory, isTemporary }: StoreFolder,
   nodeId: number | undefined,
 ): RoomServerOptions['place'] {
   const prefix = `${hostname()}:`;
   return {
     name: directory === undefined ? `in broker ${nodeId}` : prefix + directory,
+    isTemporary,
     isDeleted: (name) => name.startsWith(prefix) && !existsSync(name.slice(prefix.length)),
   };
 }
@@ -43,7 +46,7 @@ export async function openStoreFolder(
 ): Promise<StoreFolder> {
   if (place === 'memory') {
     const volume = createMemoryVolume({ random: createNodeRandom() });
-    return { engine: createMemoryEngine(), volume, close: () => volume.close() };
+    return { engine: createMemoryEngine(), volume, isTemporary: true, close: () => volume.close() };
   }
   const directory =
     place === 'temporary'
@@ -56,7 +59,7 @@ export async function openStoreFolder(
     });
   try {
     const engine = await openSqliteEngine({ directory, crc32c: createNodeCrc32c(), logger });
-    return { engine, volume, directory, close };
+    return { engine, volume, directory, isTemporary: place === 'temporary', close };
   } catch (error) {
     await close();
     throw error;

@@ -122,6 +122,8 @@ export class MemoryPartition {
     return work();
   }
 
+  doubtLeader(): void {}
+
   async whenErased(): Promise<void> {
     this.#logs.steps.push(`store ${this.topic}`);
   }

@@ -98,6 +98,22 @@ describe.each([false, true])('with peers: %s', (sharesPartitions) => {
     expect(await erasures.delete()).toEqual({ isErased: true });
   });
 
+  it('warns once of the copy that a stopped server keeps', async () => {
+    const { world, other, restart, erasures } = await start(sharesPartitions);
+    const warned = (): string[] =>
+      world.trace
+        .lastLines('s2')
+        .flatMap(({ text }) => (text.includes('a stopped server') ? text : []));
+    await restart(other);
+    await erasures.erase();
+    expect(warned()).toEqual([]);
+    await world.result(other.stop());
+    await erasures.delete();
+    await world.wait(20_000);
+    await erasures.delete();
+    expect(warned()).toEqual([expect.stringContaining('s1')]);
+  });
+
   it('waits for a server that is starting', async () => {
     const { world, other, erasures } = await start(sharesPartitions);
     await world.result(other.stop());

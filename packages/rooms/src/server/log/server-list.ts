@@ -1,6 +1,6 @@
 /**
- * The servers that have begun to serve the app and have not stopped, as rows of the state topic. Only through them does an
- * erasure know of a server that fell silent before the erasing one started.
+ * The servers that have begun to serve the app, as rows of the state topic. Only through them does an erasure know of a
+ * server that fell silent before the erasing one started, or that has stopped and left its stores behind.
  */
 import { ClientClosed } from '@odradek/client';
 import type { Clock } from '@odradek/ports';
@@ -16,11 +16,18 @@ const ROOM = '\u0000servers';
 const MISSED_MS_MAX = 3_600_000;
 /** A start and a stop wait this long for their write, so a full disk holds up neither. */
 const WRITE_MS = 500;
+/** Each deploy on new machines adds stopped servers, and only an erasure removes them. */
+const STOPPED_MAX = 100;
+
+const STOPPED =
+  'a stopped server may still have the erased data, until it runs again. If it never will, delete its data folder';
 
 /** Where a server has its stores. */
 export interface PlaceOfStores {
   /** For people. It is the same after a restart that finds the stores again. */
   readonly name: string;
+  /** Whether the stores go when the server stops. */
+  readonly isTemporary?: boolean;
   /** Whether this host can see that the stores at another server's place were deleted. */
   isDeleted?(name: string): boolean;
 }
@@ -31,6 +38,7 @@ interface Row {
   readonly log?: string;
   /** When an erasure first got no word from it. */
   readonly missedMs?: number;
+  readonly stoppedMs?: number;
 }
 
 export interface ListedServer extends Row {
@@ -87,25 +95,25 @@ export class ServerList {
 
   /** Never rejects. If the row stays, the server counts as silent. */
   async leave(): Promise<void> {
-    const { serverId, place, clock } = this.#parts;
+    const { place, clock } = this.#parts;
     const wasServing = this.#phase === 'serving';
     this.#phase = 'left';
     if (place === undefined || !wasServing) return;
-    const removed = this.#remove({ place: place.name, server: serverId });
-    await inTime(clock, WRITE_MS, removed).catch(() => {});
+    await inTime(clock, WRITE_MS, this.#noteStop(place)).catch(() => {});
   }
 
-  /** Forgets those that count as stopped. */
+  /** For an erasure: the servers that it has to ask. It warns once of each that has stopped, and forgets those. */
   async others(): Promise<ListedServer[]> {
-    const { serverId, place, logs, clock } = this.#parts;
-    const { partition } = logs.state;
+    const { place, logs, clock, warnings } = this.#parts;
+    const { topicId } = logs.state.partition;
     const others: ListedServer[] = [];
-    for (const { key, value } of await partition.whenSynced(() => readRows(partition, ROOM))) {
-      const listed = { ...(JSON.parse(utf8Decode(value!)) as Row), place: key! };
-      if (listed.server === serverId || listed.place === place?.name) continue;
+    for (const listed of await this.#readOthers()) {
+      const isLeftBehind = (listed.log ?? topicId) !== topicId;
       const isOverdue = clock.wallTimeMs() - (listed.missedMs ?? Infinity) > MISSED_MS_MAX;
-      const isLeftBehind = (listed.log ?? partition.topicId) !== partition.topicId;
-      if (isOverdue || isLeftBehind || place?.isDeleted?.(listed.place)) await this.#remove(listed);
+      const hasStopped = isOverdue || listed.stoppedMs !== undefined;
+      const isGone = isLeftBehind || place?.isDeleted?.(listed.place);
+      if (hasStopped && !isGone) warnings.warn(STOPPED, { place: listed.place }, listed.place);
+      if (hasStopped || isGone) await this.#remove(listed);
       else others.push(listed);
     }
     return others;
@@ -120,6 +128,28 @@ export class ServerList {
     return logs.changeState(ROOM, place, (stored) =>
       stored === undefined || (stored !== text && isOf(stored, server)) ? text : undefined,
     );
+  }
+
+  async #readOthers(): Promise<ListedServer[]> {
+    const { serverId, place, logs } = this.#parts;
+    const { partition } = logs.state;
+    const rows = await partition.whenSynced(() => readRows(partition, ROOM));
+    return rows
+      .map(({ key, value }) => ({ ...(JSON.parse(utf8Decode(value!)) as Row), place: key! }))
+      .filter((it) => it.server !== serverId && it.place !== place?.name);
+  }
+
+  async #noteStop({ name, isTemporary }: PlaceOfStores): Promise<void> {
+    const { serverId: server, logs, clock } = this.#parts;
+    if (isTemporary) return this.#remove({ place: name, server });
+    const log = logs.state.partition.topicId;
+    const row: Row = { server, log, stoppedMs: Math.floor(clock.wallTimeMs()) };
+    await logs.changeState(ROOM, name, (stored) =>
+      stored !== undefined && isOf(stored, server) ? JSON.stringify(row) : undefined,
+    );
+    const stopped = (await this.#readOthers()).filter((it) => it.stoppedMs !== undefined);
+    stopped.sort((one, other) => other.stoppedMs! - one.stoppedMs!);
+    for (const oldest of stopped.slice(STOPPED_MAX - 1)) await this.#remove(oldest);
   }
 
   async #enter(): Promise<void> {
