@@ -14,4 +14,4 @@ export { abortable, backoffMs, pause, throwIfAborted, withRetries } from './erro
 export { AbortSource } from './support/abort-source.ts';
 export { isFenced, mayRetryTransaction } from './transactions/transactional-id.ts';
 export { validated } from './bus/schema.ts';
-export { WHILE_COPYING } from './move/while-copying.ts';
+export { COPYING_MARK, MARKED_KEYS } from './move/while-copying.ts';

@@ -10,7 +10,7 @@ import { isForbiddenSetting } from '../admin/create-as-allowed.ts';
 import type { TopicMetadata } from '../cluster/cluster.ts';
 import { BrokerError } from '../errors/errors.ts';
 import { MoveRefused } from './move-refused.ts';
-import { WHILE_COPYING, WHILE_COPYING_BEFORE } from './while-copying.ts';
+import { COPYING_MARK, MARKED_KEYS, WHILE_COPYING, WHILE_COPYING_BEFORE } from './while-copying.ts';
 
 type Configs = Readonly<Record<string, string>>;
 
@@ -63,9 +63,28 @@ export async function prepareTopic(
       `${name}: the target does not accept ${key}=${copying[key]}, so it uses its own value (${reason})`,
     );
   const accepted = Object.entries(copying).filter(([key]) => !refused.has(key));
-  await target.createTopic({ name, partitions, configs: Object.fromEntries(accepted) });
+  const mark = refused.has(MARKED_KEYS[0]) ? await olderMark(target, name, notify) : {};
+  await target.createTopic({
+    name,
+    partitions,
+    configs: { ...Object.fromEntries(accepted), ...mark },
+  });
   notify(`created ${name} at the target with ${partitions} partition(s)`);
   return topic;
+}
+
+/** For a target that does not accept the usual mark of an unfinished copy. */
+async function olderMark(
+  target: Admin,
+  name: string,
+  notify: (text: string) => void,
+): Promise<Configs> {
+  const mark = { [MARKED_KEYS[1]]: COPYING_MARK };
+  if ((await refusedConfigs(target, name, mark)).size === 0) return mark;
+  notify(
+    `${name}: the copy cannot be marked as unfinished. Nothing stops a server of the app from starting at the target too early, and you have to check message.timestamp.type and ${SIZE} there after the move`,
+  );
+  return {};
 }
 
 /** The keys that the target does not accept, with its reasons. */
@@ -97,12 +116,15 @@ async function refusedConfigs(
  */
 export async function finishTopic(source: Admin, target: Admin, name: string): Promise<void> {
   const copied = await ownConfigs(target, name);
-  const has = (configs: Configs): boolean =>
-    Object.entries(configs).every(([key, value]) => copied[key] === value);
-  if (!has(WHILE_COPYING) && !has(WHILE_COPYING_BEFORE)) return;
+  const isMarked =
+    MARKED_KEYS.some((key) => copied[key] === COPYING_MARK) ||
+    Object.entries(WHILE_COPYING_BEFORE).every(([key, value]) => copied[key] === value);
+  if (!isMarked) return;
   const configs = await ownConfigs(source, name);
   const changes: Record<string, ConfigChange> = {};
-  for (const key of [...Object.keys(WHILE_COPYING), SIZE]) changes[key] = configs[key] ?? null;
+  // The target may not know the keys that the copy lacks.
+  for (const key of [...Object.keys(WHILE_COPYING), ...MARKED_KEYS, SIZE])
+    if (key in copied) changes[key] = configs[key] ?? null;
   await target.alterConfig({ topic: name }, changes);
 }
 

@@ -1,6 +1,6 @@
 /** What a topic is like in the cluster, and how that differs from the app's description. */
 import type { Admin, Cluster, Keep } from '@odradek/client';
-import { WHILE_COPYING } from '@odradek/client/internals';
+import { COPYING_MARK, MARKED_KEYS } from '@odradek/client/internals';
 import type { App } from '../app/rules.ts';
 
 const DAY_MS = 86_400_000;
@@ -13,7 +13,7 @@ const KEYS = [
   'retention.ms',
   'retention.bytes',
   'max.message.bytes',
-  ...Object.keys(WHILE_COPYING),
+  ...MARKED_KEYS,
 ];
 
 export interface StoredTopic {
@@ -53,8 +53,8 @@ export async function storedTopic(
     keptMs: deletes ? limitOf('retention.ms') : Infinity,
     keptBytes: deletes ? limitOf('retention.bytes') : Infinity,
     batchBytes: limitOf('max.message.bytes'),
-    isBeingMoved: Object.entries(WHILE_COPYING).every(([key, value]) =>
-      entries.some((it) => it.name === key && it.isOverride && it.value === value),
+    isBeingMoved: MARKED_KEYS.some((key) =>
+      entries.some((it) => it.name === key && it.isOverride && it.value === COPYING_MARK),
     ),
   };
 }
