@@ -1,6 +1,6 @@
 /** Tests which entrances a configuration opens, and that none of them opens what the configuration has shut. */
 import { once } from 'node:events';
-import { get } from 'node:http';
+import { createServer, get } from 'node:http';
 import { topic } from '@odradek/client';
 import { createAcls, type Acl } from '@odradek/client/acls';
 import { setPassword } from '@odradek/client/users';
@@ -108,10 +108,52 @@ it('a proxy that passes on all paths does not let the users of an app join as br
   );
   for (const name of ['forwarded', 'x-forwarded-for', 'x-real-ip'])
     expect(await upgradeStatus(ports[0]!, '/peer', { [name]: '192.0.2.1' })).toBe(403);
-  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
+  // A proxy on a broker's machine that sets no header looks like this.
+  const ticket = 'a'.repeat(32);
+  for (const query of [
+    '',
+    `node=2&port=${ports[1]}&ticket=${ticket}`,
+    `node=9&port=x&ticket=${ticket}`,
+  ])
+    expect(await upgradeStatus(ports[0]!, '/peer', { 'odradek-member': query })).toBe(503);
+  const joining = start({
+    app,
+    config: {
+      'node.id': '4',
+      'process.roles': 'broker',
+      'controller.quorum.voters': voters,
+      listeners: 'PLAINTEXT://127.0.0.1:0,WS://127.0.0.1:0',
+    },
+  });
+  await expect(joining).resolves.toBeDefined();
 });
 
 const AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer';
+
+it('a broker of an earlier release joins without a ticket, while it runs', async () => {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const voters = ports.map((port, index) => `${index + 1}@127.0.0.1:${port}`).join();
+  const brokers = await Promise.all(
+    ports.map((port, index) =>
+      start({
+        config: {
+          'authorizer.class.name': AUTHORIZER,
+          'odradek.websocket.allowed.origins': 'https://app.test',
+          'node.id': String(index + 1),
+          'controller.quorum.voters': voters,
+          listeners: `PLAINTEXT://127.0.0.1:0,WS://127.0.0.1:${port}`,
+        },
+      }),
+    ),
+  );
+  await brokers[2]!.dispose();
+  const earlier = createServer((_, response) => response.writeHead(404).end());
+  onTestFinished(() => void earlier.close());
+  await once(earlier.listen(ports[2], '127.0.0.1'), 'listening');
+  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
+  earlier.close();
+  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(503);
+});
 
 it.runIf(process.platform === 'linux').each([
   ['the pages of an app', true, {}, 503],
@@ -154,7 +196,7 @@ it.runIf(process.platform === 'linux').each([
   ]);
   socket.terminate();
   expect(response.statusCode).toBe(status);
-  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(101);
+  expect(await upgradeStatus(ports[0]!, '/peer')).toBe(status);
 });
 
 it('a listener on all interfaces does not serve a page whose name was pointed at it', async () => {

@@ -58,11 +58,12 @@ export function createPeerDial(
   clock: Clock,
   material: (() => TlsMaterial) | undefined,
   path: string = ENTRANCES.peer.paths[0],
+  headers: Record<string, string> = {},
 ): Dial {
   let loaded: Promise<Dial> | undefined;
   const load = async (): Promise<Dial> => {
     const { createWebSocketDial, loadNodeWebSocket } = await import('@odradek/transport/websocket');
-    const WebSocket = await loadNodeWebSocket({ isUnmasked: true, tls: material });
+    const WebSocket = await loadNodeWebSocket({ isUnmasked: true, tls: material, headers });
     const secure = material !== undefined;
     return createWebSocketDial({ WebSocket, clock, path, secure });
   };

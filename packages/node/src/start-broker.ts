@@ -33,7 +33,8 @@ import {
 import { localConnection } from './local-connection.ts';
 import { linkRunners } from './links/link-runners.ts';
 import { copiesAside } from './copies-aside.ts';
-import { memberCheckOf } from './own-cluster/member-addresses.ts';
+import { dialAsMember, memberCheckOf } from './own-cluster/member-check.ts';
+import { Tickets } from './own-cluster/tickets.ts';
 import { checkedPeerListener, createPeerDial, isEncrypted } from './peer-listener.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { createTokenVerifier } from './token-verifier.ts';
@@ -62,8 +63,9 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     buffers,
   });
   const listeners: OpenListener[] = [];
-  const dialPeer = (path?: string): Dial =>
-    createPeerDial(clock, peerTls && (() => peerTls.material), path);
+  const dialPeer = (path?: string, headers?: Record<string, string>): Dial =>
+    createPeerDial(clock, peerTls && (() => peerTls.material), path, headers);
+  const tickets = new Tickets(clock, random);
   let broker: Broker | undefined;
   let servers: Servers = {};
   let monitor: RunningBroker['monitor'];
@@ -87,13 +89,13 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
       heapBytes: getHeapStatistics().heap_size_limit,
       whyReadOnly: reserve?.refusalFor,
       inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),
-      dialPeer: dialPeer(),
+      dialPeer: dialAsMember({ parsed, peerListener, tickets, listeners, dialPeer }),
       loadsPartsOnDemand: true,
       linkRunners: linkRunners(parsed.config['odradek.link.allowed.token.urls']),
     });
     const { logger } = options;
     const parts = { parsed, entrances, broker, clock, random, logger, certificates, peerListener };
-    servers = await createServers({ ...parts, dialPeer }, options);
+    servers = await createServers({ ...parts, dialPeer, tickets }, options);
     const { amqp, zookeeper, rooms, peerClients } = servers;
     monitor = monitorOfBroker(broker, rooms);
     // In a cluster the listeners open first, because the members connect to each other to recover. Clients that connect
@@ -101,10 +103,10 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
     let tree = broker.isMember ? undefined : await zookeeper?.open(listeners);
     if (!broker.isMember) await broker.recover();
     const shared = { broker, clock, logger, buffers, certificates, entrances, monitor };
-    const checkMember = memberCheckOf(parsed, entrances, broker, clock);
+    const checkMember = memberCheckOf(parsed, entrances, broker, tickets, clock);
     for (const config of parsed.listeners)
       listeners.push(
-        await openListener({ ...shared, config, amqp, rooms, peerClients, checkMember }),
+        await openListener({ ...shared, config, amqp, rooms, peerClients, tickets, checkMember }),
       );
     if (broker.isMember) {
       tree = await zookeeper?.open(listeners);

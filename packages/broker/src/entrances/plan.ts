@@ -57,7 +57,7 @@ export function entrancesOf(parsed: ServerConfig, server: ServerKind): readonly 
     zookeeper: at([named(listeners, config['zookeeper.listener.name'])], zookeeperPort),
     peer: at([peer]),
     peerClient: at([peerOfServers]),
-    peerTicket: at(peerOfServers?.protocol === 'WS' ? [peerOfServers] : []),
+    peerTicket: at(peer?.protocol === 'WS' ? [peer] : []),
     metrics: at(forAll),
     schemas: at(config['odradek.schema.registry.url'] ? forAll : []),
     health: at(webSockets),

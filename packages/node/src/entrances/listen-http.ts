@@ -97,7 +97,7 @@ function routesOf(
   entrances: readonly Entrance[],
   listener: WebListener,
 ): Readonly<Record<string, HttpHandler>> {
-  const { broker, rooms, peerClients, monitor } = listener;
+  const { broker, rooms, tickets, monitor } = listener;
   const guard = new HttpGuard(listener);
   const { broker: config } = broker.settings;
   const registry = config['odradek.schema.registry.url'];
@@ -130,7 +130,7 @@ function routesOf(
     [ENTRANCES.schemas.paths[0]]: registry
       ? schemasRoute(registry, config['odradek.schema.registry.token'])
       : undefined,
-    [ENTRANCES.peerTicket.paths[0]]: peerClients && ((request) => peerClients.redeem(request)),
+    [ENTRANCES.peerTicket.paths[0]]: tickets && ((request) => tickets.confirm(request)),
   };
   return Object.fromEntries(
     entrances

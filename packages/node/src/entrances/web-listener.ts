@@ -8,8 +8,9 @@ import type { Clock, Connection, Logger, PeerCertificate } from '@odradek/ports'
 import type { ServerTls } from '@odradek/transport/tls';
 import { isLoopback, type WebSocketAcceptorOptions } from '@odradek/transport/websocket';
 import type { Monitored } from '../monitor.ts';
-import type { MemberCheck } from '../own-cluster/member-addresses.ts';
+import type { MemberCheck } from '../own-cluster/member-check.ts';
 import type { PeerClients } from '../own-cluster/peer-clients.ts';
+import type { Tickets } from '../own-cluster/tickets.ts';
 import type { ServedBroker } from '../served-broker.ts';
 
 export interface AmqpAcceptor {
@@ -39,6 +40,7 @@ export interface OtherServers {
   readonly rooms?: RoomsAcceptor | undefined;
   /** Takes the connections of these servers in other brokers. */
   readonly peerClients?: PeerClients | undefined;
+  readonly tickets?: Tickets | undefined;
   readonly checkMember?: MemberCheck | undefined;
 }
 

@@ -50,7 +50,11 @@ const OPTIONS: Readonly<Record<EntranceOver<'webSocket'>, (listener: WebListener
       ...forBrokers({ logger }),
       allowedOrigins: settings['odradek.peer.allowed.origins'],
       ...(checkMember && {
-        pace: (socket, proceed) => void checkMember(socket.remoteAddress ?? '').then(proceed),
+        pace(socket, proceed, { headers }) {
+          // `certificateOf` refuses it, and has the better explanation.
+          if (comesLikePage(listener, headers)) proceed();
+          else void checkMember(socket.remoteAddress ?? '', headers).then(proceed);
+        },
       }),
       certificateOf(socket, { headers }) {
         if (comesLikePage(listener, headers)) return THROUGH_PROXY;

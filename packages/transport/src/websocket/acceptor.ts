@@ -31,7 +31,11 @@ export interface WebSocketAcceptorOptions {
    * May delay the handshake of a valid request. It calls `proceed` at most once, with a reason if the request is to be
    * refused. `whyUnavailable` and `maxConnections` are checked after that.
    */
-  readonly pace?: (socket: Socket, proceed: (refusal?: string) => void) => void;
+  readonly pace?: (
+    socket: Socket,
+    proceed: (refusal?: string) => void,
+    request: IncomingMessage,
+  ) => void;
   /** Web pages that may connect, for example 'https://app.example.com'. See createOriginCheck. */
   readonly allowedOrigins: readonly string[];
   /** Whether pages of the server's own origin must be in `allowedOrigins`, too. */
@@ -136,7 +140,7 @@ export function createWebSocketAcceptor(options: WebSocketAcceptorOptions): WebS
     if (rejection !== undefined) return reject(socket, rejection);
     if (head.length > 0 && socket.readable) socket.unshift(head);
     if (options.pace === undefined) upgrade(request, socket);
-    else options.pace(socket, (refusal) => upgrade(request, socket, refusal));
+    else options.pace(socket, (refusal) => upgrade(request, socket, refusal), request);
   };
 
   const upgrade = (request: IncomingMessage, socket: Socket, refusal?: string): void => {
