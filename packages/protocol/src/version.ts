@@ -1,2 +1,2 @@
 /** The version of Odradek. scripts/version.test.mjs checks that every package.json has the same. */
-export const ODRADEK_VERSION = '0.3.0';
+export const ODRADEK_VERSION = '0.4.0';
