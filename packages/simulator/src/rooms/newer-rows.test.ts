@@ -613,3 +613,22 @@ describe.each(['plain', 'tasks', 'notes'] as const)('a loop over %s, under a vie
     expect(tab.signs()).toEqual(['ServerOutdated']);
   });
 });
+
+it('asks for no reload before the server of a rollback has answered', async () => {
+  const { world, deploy, open, restart, settle, old } = await start(false, false);
+  await deploy();
+  const { page, signs } = await open(READERS);
+  await settle();
+  expect(signs()).toEqual(['outdated']);
+  await restart(old.app);
+  page.setOffline(true);
+  page.errors.length = 0;
+  world.scheduler.pause(world.servers[0]!.process!);
+  page.setOffline(false);
+  const reloaded = await open(READERS, page);
+  await world.wait(500);
+  world.scheduler.resume(world.servers[0]!.process!);
+  await settle();
+  expect(reloaded.signs()).toEqual(['ServerOutdated']);
+  expect(page.errors.map(({ errorName }) => errorName)).not.toContain('PageOutdated');
+});

@@ -125,6 +125,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         if (!isNewer(this.#topic, item.record)) continue;
         // To go on would pass over a record that the app's next version can handle.
         this.end();
+        await this.#room.whenTried;
         throw new RoomError(this.#room.noteNewer(this.#topic), this.#room.name);
       }
     }

@@ -102,6 +102,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       isReshaped: (topic) => versions.isReshaped(topic),
       misreads: (...all) => versions.misreads(...all),
       noteNewer: (topic) => versions.noteNewer(topic),
+      whenTried: versions.whenTried,
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };
@@ -170,6 +171,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const { publisher, refusals, mirror } = this.#context;
     this.#status = { ...this.#status, connection: 'closed', transport: undefined };
     refusals.close();
+    this.#versions.noteTried();
     for (const room of this.#rooms.values()) room.leave();
     this.files.part?.close();
     this.#changed();
@@ -198,6 +200,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
         if (message.topics) this.#versions.greet(message.versions, message.laterVersions);
         for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
+        if (message.status.connection !== 'connecting') this.#versions.noteTried();
         return this.#changed();
       case 'writes':
         return this.#context.mirror.apply(message);

@@ -51,6 +51,8 @@ export interface RoomContext {
   ): boolean;
   /** The page has met a record of a later version. It tells the app whether the page or the server is too old, and returns that. */
   noteNewer(topic: Versioned): Failure;
+  /** Resolves when the first attempt to connect has ended. Only then is the result of `noteNewer` reliable. */
+  readonly whenTried: Promise<void>;
   /** Returns false if the client is closed. */
   begin(activity: Activity): boolean;
   ended(activity: Activity): void;

@@ -22,6 +22,11 @@ export class Versions {
   /** By name, the topics whose queries a newer server may have misunderstood. */
   readonly #misread = new Map<string, Versioned>();
   #hasReported = false;
+  /** By cause, the reasons for a reload that stored records have given. Undefined once `whenTried` has resolved. */
+  #held: Map<string, string> | undefined = new Map();
+  #resolveTried!: () => void;
+  /** Resolves when the first attempt to connect has ended. Until then, a reload may be useless, because of a rollback. */
+  readonly whenTried: Promise<void> = new Promise((resolve) => (this.#resolveTried = resolve));
 
   constructor(host: Host) {
     this.#host = host;
@@ -36,7 +41,15 @@ export class Versions {
     this.#later = later;
     for (const topic of this.#unreadable.values()) this.noteNewer(topic);
     for (const [name, topic] of this.#misread)
-      if (!this.isReshaped(topic)) this.#host.served(`fields ${name}`);
+      if (!this.isReshaped(topic)) this.#served(`fields ${name}`);
+  }
+
+  /** To be called after `greet`, if a server has answered. */
+  noteTried(): void {
+    const held = this.#held;
+    this.#held = undefined;
+    held?.forEach(this.#outdated);
+    this.#resolveTried();
   }
 
   /** As in `RoomContext`. */
@@ -68,7 +81,7 @@ export class Versions {
     if (isAhead) this.reportOlder(topic);
     if (!isReshaped) return isAhead;
     this.#misread.set(name, topic);
-    this.#host.outdated(
+    this.#outdated(
       `a newer version has changed the fields of ${name}: reload the page`,
       `fields ${name}`,
     );
@@ -88,11 +101,11 @@ export class Versions {
     this.#unreadable.set(name, topic);
     if (!this.#later || version < (this.#later[name]?.[0] ?? 1)) {
       const reason = `${fact}: reload the page`;
-      this.#host.outdated(reason, cause);
+      this.#outdated(reason, cause);
       return { errorName: 'PageOutdated', reason };
     }
     const reason = `${fact}, which the server does not run: they are missing until it does`;
-    this.#host.served(cause);
+    this.#served(cause);
     this.reportServer(reason);
     return { errorName: 'ServerOutdated', reason };
   }
@@ -105,5 +118,15 @@ export class Versions {
     void Promise.resolve(new RoomError({ errorName: 'ServerOutdated', reason }, room)).then(
       this.#host.report,
     );
+  }
+
+  readonly #outdated = (reason: string, cause: string): void => {
+    if (this.#held) this.#held.set(cause, reason);
+    else this.#host.outdated(reason, cause);
+  };
+
+  #served(cause: string): void {
+    this.#held?.delete(cause);
+    this.#host.served(cause);
   }
 }
