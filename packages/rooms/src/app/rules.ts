@@ -73,15 +73,21 @@ export type OptionalFieldOf<Row> = unknown extends Row
 
 /**
  * What a user sees of a row: all, nothing, or some of its fields, by the names under which they are written. A page
- * checks what it gets with the same schema, so each hidden field must be optional in it.
+ * checks what it gets with the same schema, so each hidden field must be optional in it. `reviewedVersion` declares
+ * that users may see what the migrations up to this version compute from hidden fields, which ends the server's warning.
  */
 export type Visibility<Row = unknown> =
   | boolean
   | {
       readonly only: readonly (unknown extends Row ? AnyField : FieldOf<Row>)[];
       readonly except?: undefined;
+      readonly reviewedVersion?: number;
     }
-  | { readonly except: readonly OptionalFieldOf<Row>[]; readonly only?: undefined };
+  | {
+      readonly except: readonly OptionalFieldOf<Row>[];
+      readonly only?: undefined;
+      readonly reviewedVersion?: number;
+    };
 
 /** It must answer at once, and from its arguments alone. If it throws, the row is hidden. */
 export type ViewRule<U, P, In = unknown, Out = In> = (

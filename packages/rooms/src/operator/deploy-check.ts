@@ -8,6 +8,7 @@ import type { AnyTopic, App } from '../app/rules.ts';
 import { tableOfRecord, tablesOf, topicOrTable } from '../app/tables.ts';
 import { keyInTable } from '../queries/tables.ts';
 import { ACTOR_TOPICS } from '../records/actors.ts';
+import { rowFunctionsOf } from '../server/admission/unreviewed-migrations.ts';
 import { changeIn, ownerOf } from '../server/log/change-marks.ts';
 import { LogRecord } from '../server/log/log-record.ts';
 import type { AppTopic } from './questions.ts';
@@ -56,12 +57,11 @@ export async function* checkDeploy(
       continue;
     }
     const before = running.find((it) => it.name === name);
-    yield* changesOf(topic, before);
-    for (const table of tablesOf(app, name))
-      yield* changesOf(
-        table,
-        before?.tables?.find((it) => it.name === table.name),
-      );
+    for (const each of [topic, ...tablesOf(app, name)]) {
+      const earlier = each === topic ? before : before?.tables?.find((it) => it.name === each.name);
+      yield* changesOf(each, earlier);
+      yield* possibleLeaksOf(app, each, earlier?.version ?? 1);
+    }
     const stored = await storedTopic(cluster, admin, name);
     if ((topic.partitions ?? stored.partitionCount) !== stored.partitionCount)
       yield change(name, `keeps its ${stored.partitionCount} partitions`);
@@ -89,6 +89,19 @@ function* changesOf(topic: AnyTopic, before: AppTopic | undefined): Generator<Ch
   if (version !== earlier) yield change(name, `goes from version ${earlier} to ${version}`);
   if (!before.hasRows && keep === 'latest')
     yield change(name, 'has events, which cannot become rows: use a new topic', true);
+}
+
+/** Only a view that runs for a user tells which fields it hides, so this names all that the new migrations can read. */
+function* possibleLeaksOf(app: App, topic: AnyTopic, runningVersion: number): Generator<Change> {
+  if (!Object.values(app.viewed ?? {}).some((names) => names.includes(topic.name))) return;
+  for (const { version, sets, reads } of rowFunctionsOf(topic)) {
+    if (version <= runningVersion || reads?.length === 0) continue;
+    const read = reads ? [...new Set(reads)].join(', ') : 'any field';
+    yield change(
+      topic.name,
+      `has a view, and migration ${version} can read ${read}: if the view hides such a field, make sure that users may see ${sets ?? 'what is computed from it'}`,
+    );
+  }
 }
 
 /** By a row's key or an event's offset. A later record may replace or delete an entry. */

@@ -247,12 +247,12 @@ describe('a table', () => {
     const stricter = table(work, 'parts', {
       value: z.object({ stock: z.string() }),
       version: 3,
-      migrate: { 2: {}, 3: {} },
+      migrate: { 2: {}, 3: { add: { isDear: (row) => row.price > 9 } } },
     });
     const next = defineApp({
       topics: { stricter },
       authenticate: () => undefined,
-      rooms: { all: { read: () => true } },
+      rooms: { all: { read: () => true, view: { stricter: () => true } } },
     });
     const found: unknown[] = [];
     const check = async (): Promise<void> => {
@@ -262,6 +262,7 @@ describe('a table', () => {
     expect(found).toMatchObject([
       { topic: 'work/audit', text: expect.stringContaining('leaves') },
       { topic: 'work/parts', text: 'goes from version 2 to 3' },
+      { topic: 'work/parts', text: expect.stringContaining('migration 3 can read price') },
       { type: 'unfit', topic: 'work/parts', key: 'a' },
     ]);
   });

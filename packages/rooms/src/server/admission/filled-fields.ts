@@ -12,6 +12,7 @@ import { convertsRows, listedFields } from './schema-fields.ts';
 export interface Choice {
   readonly kind: 'only' | 'except';
   readonly names: readonly string[];
+  readonly reviewedVersion?: number | undefined;
 }
 
 /** Values that are put into a hidden field, to see which fields of the output follow it. */

@@ -11,17 +11,22 @@ export class UnknownField extends RangeError {}
 export class MovedField extends RangeError {}
 
 export function choiceOf(verdict: unknown): Choice {
-  const { only, except, ...unknown } = Object(verdict) as Record<string, unknown>;
+  const { only, except, reviewedVersion, ...unknown } = Object(verdict) as Record<string, unknown>;
   const names = only === undefined ? except : except === undefined && only;
   if (
     !Array.isArray(names) ||
     names.some((name) => typeof name !== 'string') ||
+    !Number.isInteger(reviewedVersion ?? 1) ||
     Object.keys(unknown).length > 0
   )
     throw new TypeError(
       'a view must return true, false, { only: [fields] } or { except: [fields] }',
     );
-  return { kind: only === undefined ? 'except' : 'only', names: names as string[] };
+  return {
+    kind: only === undefined ? 'except' : 'only',
+    names: names as string[],
+    reviewedVersion: (reviewedVersion ?? 1) as number,
+  };
 }
 
 /**

@@ -48,8 +48,12 @@ function startIndexed(
     rooms: { firm: { read: () => true, view: { work: rule as () => true } } },
   });
   const warn = vi.fn<(message: string) => void>();
+  // unreviewed-migrations.test.ts has the warning that comes before any trial.
+  const warnings = {
+    warn: (...all: [string]) => void (all[0].includes('reviewedVersion') || warn(...all)),
+  };
   const show = (row = rowOf(), id = 'ann', table = '') =>
-    viewOf({ app, warnings: { warn } } as never, { id }, 'firm', 'work', table)!(row);
+    viewOf({ app, warnings } as never, { id }, 'firm', 'work', table)!(row);
   const text = (json: string, version = 1): string | undefined => {
     const shown = show(rowOf(json, version));
     return shown && utf8Decode(shown.value!);
@@ -59,7 +63,7 @@ function startIndexed(
     const shown = show(rowOf(json))!;
     return withoutHidden(app.topics.get('work')!.value.decode(shown.value!, true), shown);
   };
-  return { services: { app, warnings: { warn } } as never, show, warn, text, seen };
+  return { services: { app, warnings } as never, show, warn, text, seen };
 }
 
 describe('a view', () => {

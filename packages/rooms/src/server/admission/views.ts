@@ -28,6 +28,7 @@ import { checkLaterRow } from './later-rows.ts';
 import { migratedFor } from './migrated-rows.ts';
 import { parentForRule } from './parent-fields.ts';
 import { parentFinder } from './parent-rows.ts';
+import { warnOfUnreviewed } from './unreviewed-migrations.ts';
 import { isJson } from './validate-form.ts';
 
 /** How many different parts of one record are kept for further users. */
@@ -129,6 +130,7 @@ export function sightOf(
       const choice = choiceOf(atOnce(verdict, 'a view'));
       const parts = (parsed.parts ??= new Map<string, Sight>());
       const id = choice.kind + JSON.stringify(choice.names);
+      warnOfUnreviewed(services, described!, choice, id);
       const known = parts.get(id);
       if (known !== undefined) return known;
       const sight = partialSight(described!, row, parsed.row, choice);
