@@ -58,6 +58,9 @@ export const headOf = (topic: string): string => `${topic}?`;
 /** Has no rows either. The server ends it when the user loses a row or a field of the table. Earlier servers refuse this name. */
 export const watchOf = (topic: string, table: string): string => `${topic}?!${table}`;
 
+/** Takes the name of any copy. The result has no rows, and the server ends it at an erasure in the room. Earlier servers refuse it. */
+export const erasuresOf = (name: string): string => `${name.split('?')[0]}?-`;
+
 /**
  * If a selection has an `indexing`, that follows its fields, behind this name that no field can have. So earlier releases
  * take it for an index that they lack. Any further properties follow as one object, which they refuse.

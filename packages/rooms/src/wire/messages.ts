@@ -434,12 +434,14 @@ export type FromServer =
     }
   /**
    * A request has ended. After `Unavailable` it is worth repeating, and with `isMoved` at once. `PageOutdated` says that a
-   * deploy has removed the table or the index of a query, which another deploy may bring back.
+   * deploy has removed the table or the index of a query, which another deploy may bring back. With `isLasting`, this server
+   * will always refuse the request, so it is worth repeating only when another one serves the room.
    */
   | {
       type: 'failed';
       id: number;
       isMoved?: boolean;
+      isLasting?: boolean;
       errorName:
         | 'UnknownTopic'
         | 'NotJoined'

@@ -1,9 +1,10 @@
-/** Tests that an erasure reaches an open tab whose reads the server refuses since a deploy. */
+/** Tests that an erasure reaches an open tab whose reads the server refuses since a deploy, and that the tab is quiet until then. */
 import { defineApp } from '@odradek/rooms/app';
 import { query, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import { resumable } from '../testing/resumable.ts';
 
 const ESSAY = 'my essay';
 const CHECKED_MS = 20_000;
@@ -53,14 +54,34 @@ describe.each([
     await world.wait(1000);
 
     await restart(appOf(deployed));
+    const { accept } = server();
+    Object.assign(server(), {
+      accept: (...[connection, ...rest]: Parameters<typeof accept>) =>
+        accept(resumable(connection), ...rest),
+    });
     await world.wait(4 * CHECKED_MS);
     expect(snapshot().error).toBeDefined();
     expect(shown()).toContain(ESSAY);
+    const sentCount = parent.sent.length;
+    await world.wait(6 * CHECKED_MS);
+    const requests = parent.sent.slice(sentCount).filter(({ type }) => !/p[io]ng/.test(type));
+    expect(requests).toEqual([]);
 
+    if (what === 'deleted room') {
+      const { suspension } = server();
+      const pages = [...(await run(suspension.suspend()))];
+      expect(pages).toHaveLength(2);
+      suspension.resume(
+        pages.map(([connection, saved]) => {
+          const identify = async () => ({ user: saved.user, expiresAtMs: undefined });
+          return { connection, identify, saved };
+        }),
+      );
+    }
     await run<unknown>(
       what === 'erased author' ? server().eraseAuthor('pupil') : server().room(ROOM).delete(),
     );
-    await world.wait(CHECKED_MS);
+    await world.wait(1000);
     expect(shown()).not.toContain(ESSAY);
     expect(snapshot().error).toBeDefined();
 

@@ -9,11 +9,10 @@ import type { CopyUpdate, Seed, Want } from '../link.ts';
 import { copyKeyOf } from '../storage/format.ts';
 import type { CopiedRecord, CopyHead, CopyName } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
-import type { Timer } from '../timer.ts';
 import { reachedOf } from '../undone.ts';
 import { CopyViews, type CopyState, type ViewState } from './copy-views.ts';
 import type { Follow } from './early-requests.ts';
-import { checkForErasures } from './erasure-check.ts';
+import { checkForErasures, type ErasureCheck } from './erasure-check.ts';
 import type { LendableRows } from './lent-rows.ts';
 import { Part, failureOf, recordsOf } from './part.ts';
 import type { Context, Interest, RoomState } from './part.ts';
@@ -61,7 +60,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   /** Whether the server has left out rows. The copy is then stored as one that has never been complete. */
   #hasGaps = false;
   #following: OpenRequest | undefined;
-  #erasureCheck: Timer | undefined;
+  #erasureCheck: ErasureCheck | undefined;
   #live: CopyHead['live'];
   #source: CopyHead['source'];
   /** As in `CopyState`. */
@@ -176,6 +175,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   restart(): void {
     if (this.phase === 'reading') return;
     this.stop();
+    this.#endErasureCheck();
     this.failure = undefined;
     if (!this.room.isOpen && this.context.cache.doubted.has(this.key)) this.discard();
     if (this.room.isOpen) this.follow();
@@ -192,7 +192,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.stop();
     this.save();
     this.phase = 'closed';
-    this.#erasureCheck?.clear();
+    this.#endErasureCheck();
     this.context.cache.release(this.key);
   }
 
@@ -411,6 +411,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       if (answer.isUnchecked) this.context.cache.verified.delete(this.key);
       else this.context.cache.verified.add(this.key);
       this.#completeAtMs = clock.wallTimeMs();
+      this.#endErasureCheck();
       this.failure = undefined;
       this.failures = 0;
       this.deletedAt = Math.max(this.deletedAt, answer.deletedAt ?? -1);
@@ -424,21 +425,31 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     }
   }
 
-  protected fail(failure: Failure): void {
+  protected fail(failure: Failure & { readonly isLasting?: boolean | undefined }): void {
     this.stop();
-    this.retries(failure, () => this.follow());
+    if (this.#erasureCheck?.after !== this.position) this.#endErasureCheck();
+    const isResting = failure.isLasting && this.#erasureCheck?.isWatching;
+    if (!isResting) this.retries(failure, () => this.follow());
     this.failure = failureOf(failure);
     this.phase = 'behind';
     this.tell();
-    if (this.#erasureCheck?.isSet || !this.position) return;
-    this.#erasureCheck = checkForErasures(this.context, this.name, {
-      position: () => (this.failure && this.room.isOpen ? this.position : undefined),
+    if (!this.room.isOpen || !(this.position ?? failure.isLasting)) return;
+    this.#erasureCheck ??= checkForErasures(this.context, this.name, this.position, {
+      onWatchEnded: () => {
+        if (!this.#following) this.retries(this.failure!, () => this.follow());
+      },
       onErased: () => {
+        this.#endErasureCheck();
         this.stop();
         this.receive({ type: 'reset', id: 0, cause: 'behind', hides: true }, new Uint8Array());
         this.follow();
       },
     });
+  }
+
+  #endErasureCheck(): void {
+    this.#erasureCheck?.end();
+    this.#erasureCheck = undefined;
   }
 
   #commit({ ownSequence = 0 }: { readonly ownSequence?: number }, seed?: Seed): CopiedRecord[] {

@@ -1,36 +1,76 @@
-/** A copy that the server refuses to follow, as after a deploy has removed its index, hears of no erasure. So it asks. */
+/** A copy that the server refuses to follow, as after a deploy has removed its index, hears of no erasure. So it has the server watch. */
+import { erasuresOf } from '../../queries/virtual-topic.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { CopyName } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
+import type { OpenRequest } from './server-link.ts';
 
-const CHECK_MS = 15_000;
+/** Most failures have passed by then. A server that does not watch is asked at this interval. */
+const PAUSE_MS = 15_000;
 
 export interface RefusedCopy {
-  /** Undefined if it has no records, if its room is not open, or if the server follows it again. */
-  position(): Position | undefined;
+  /** The room may have moved to a server with another version of the app. */
+  onWatchEnded(): void;
   onErased(): void;
 }
 
-/** Asks again and again, until the copy has no position or the result is cleared. */
+export interface ErasureCheck {
+  /** The position of the copy. Undefined if it has no records. */
+  readonly after: Position | undefined;
+  /** While it is true, the server that has refused the copy still serves the room. */
+  isWatching: boolean;
+  end(): void;
+}
+
 export function checkForErasures(
   { clock, server }: Context,
   { kind, room, topic }: CopyName,
+  after: Position | undefined,
   copy: RefusedCopy,
-): Timer {
+): ErasureCheck {
   const timer = new Timer(clock);
+  let request: OpenRequest | undefined;
 
-  function check(): void {
-    const after = copy.position();
-    if (after === undefined) return;
-    timer.set(CHECK_MS, check);
-    server.request({ type: 'check', room, topic, after, views: true, lists: true }, (answer) => {
-      if (answer.type !== 'checked' || !timer.isSet || copy.position() !== after) return;
-      const hasRemovals = kind === 'events' && (answer.changedAt ?? -1) > after.offset;
+  function watch(): void {
+    request = server.request(
+      { type: 'follow', room, topic: erasuresOf(topic), after },
+      (answer) => {
+        const wasWatching = result.isWatching;
+        result.isWatching = answer.type === 'live';
+        if (answer.type !== 'failed') return;
+        timer.set(PAUSE_MS, watch);
+        if (after) check(after);
+        if (wasWatching) copy.onWatchEnded();
+      },
+    );
+  }
+
+  function check(position: Position): void {
+    const question = {
+      type: 'check',
+      room,
+      topic,
+      after: position,
+      views: true,
+      lists: true,
+    } as const;
+    server.request(question, (answer) => {
+      if (answer.type !== 'checked' || !request) return;
+      const hasRemovals = kind === 'events' && (answer.changedAt ?? -1) > position.offset;
       if (answer.verdict !== 'valid' || hasRemovals) copy.onErased();
     });
   }
 
-  timer.set(CHECK_MS, check);
-  return timer;
+  const result: ErasureCheck = {
+    after,
+    isWatching: false,
+    end() {
+      timer.clear();
+      request?.cancel();
+      request = undefined;
+    },
+  };
+  timer.set(PAUSE_MS, watch);
+  return result;
 }

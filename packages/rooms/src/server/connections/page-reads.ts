@@ -1,10 +1,12 @@
 /** Begins and ends the requests with which a page reads. */
+import { erasuresOf } from '../../queries/virtual-topic.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { Membership } from './membership.ts';
-import type { Request } from '../readers/recipient.ts';
+import type { Request, RoomAccess } from '../readers/recipient.ts';
 import type { Page } from './page.ts';
+import { ErasureWatch, type WatchedCopy } from '../readers/erasure-watch.ts';
 import { OlderEvents } from '../readers/older-events.ts';
 import type { ReadOwner, ReadParts } from '../readers/room-read.ts';
 import { Subscription } from '../readers/subscription.ts';
@@ -54,6 +56,11 @@ export class PageReads implements ReadOwner {
     };
     this.cancel(id);
     if (!membership?.acceptsRequests) return fail('NotJoined', 'the room is not joined');
+    if (message.type === 'follow' && message.topic === erasuresOf(topic)) {
+      const problem = whyTooMany(membership, 'erasure watches') ?? account.whyFull(COSTS.request);
+      if (problem !== undefined) return fail('TooManyRequests', problem);
+      return this.#watchErasures({ id, topic, after: message.after }, membership, false);
+    }
     if (!services.app.topics.has(topic)) return void failUnknown(this.#page, { id, room, topic });
     const { partition } = services.logs.of(topic, room);
     const query = message.type === 'follow' ? queryIn(services, message) : undefined;
@@ -62,7 +69,13 @@ export class PageReads implements ReadOwner {
       const isLoop = message.type === 'follow' && message.changes === false;
       // This server can never compare the copy, and a deploy may have changed the view without changing the user.
       if ('after' in message && !isLoop && hasViews(services.app, room, topic)) this.#takeBack(id);
-      return failRequest(this.#page, { id, room, topic }, query.errorName, query.reason);
+      return failRequest(
+        this.#page,
+        { id, room, topic },
+        query.errorName,
+        query.reason,
+        query.isLasting,
+      );
     }
     const problem =
       whyTooMany(
@@ -85,6 +98,7 @@ export class PageReads implements ReadOwner {
 
   /** Throws if the log has changed since the request was saved, or its store is being built. */
   resume(saved: SavedRequest, membership: Membership): void {
+    if (saved.type === 'erasures') return this.#watchErasures(saved, membership, true);
     const { services } = this.#page;
     const { partition } = services.logs.of(saved.topic, membership.room);
     if (!partition.hasCaughtUp) throw new Error(`the store of ${saved.topic} is being built`);
@@ -130,6 +144,22 @@ export class PageReads implements ReadOwner {
     const { id, membership } = parts;
     if (this.#requests.get(id) !== request) return;
     SharedRows.find(parts)?.removeTable(request.asTableLender?.());
+    this.#unregister(id, membership, request);
+  }
+
+  #watchErasures(copy: WatchedCopy, membership: Membership, isResumed: boolean): void {
+    const onEnd = (): void => this.#unregister(copy.id, membership, watch);
+    const watch = new ErasureWatch(copy, membership, isResumed, onEnd);
+    this.#register(copy.id, membership, watch);
+  }
+
+  #register(id: number, membership: RoomAccess, request: Request): void {
+    this.#page.account.heldBytes += costOf(request instanceof UnreadCount);
+    this.#requests.set(id, request);
+    membership.requests.set(id, request);
+  }
+
+  #unregister(id: number, membership: RoomAccess, request: Request): void {
     this.#page.account.heldBytes -= costOf(request instanceof UnreadCount);
     this.#requests.delete(id);
     membership.requests.delete(id);
@@ -151,9 +181,7 @@ export class PageReads implements ReadOwner {
 
   #add(parts: ReadParts, create: (parts: ReadParts) => Request): void {
     const request = create(parts);
-    this.#page.account.heldBytes += costOf(request instanceof UnreadCount);
-    this.#requests.set(parts.id, request);
-    parts.membership.requests.set(parts.id, request);
+    this.#register(parts.id, parts.membership, request);
     SharedRows.find(parts)?.addTable(request.asTableLender?.());
   }
 }
@@ -161,13 +189,20 @@ export class PageReads implements ReadOwner {
 const classOf = ({ isWatch }: Query): typeof LiveQuery => (isWatch ? Watch : LiveQuery);
 
 /** Each has a limit of its own, so the watches that a session begins by itself take no place from the app. */
-type RequestKind = 'queries' | 'watches' | 'requests';
+type RequestKind = 'queries' | 'watches' | 'erasure watches' | 'requests';
 
-const kindOf = (request: Request): RequestKind =>
-  request instanceof Watch ? 'watches' : request instanceof LiveQuery ? 'queries' : 'requests';
+function kindOf(request: Request): RequestKind {
+  if (request instanceof ErasureWatch) return 'erasure watches';
+  return request instanceof Watch
+    ? 'watches'
+    : request instanceof LiveQuery
+      ? 'queries'
+      : 'requests';
+}
 
 function whyTooMany({ requests }: Membership, kind: RequestKind): string | undefined {
-  const most = kind === 'queries' ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;
+  const isPerQuery = kind === 'queries' || kind === 'erasure watches';
+  const most = isPerQuery ? QUERIES_PER_ROOM_MAX : REQUESTS_PER_ROOM_MAX;
   const isAlike = (request: Request): boolean => kindOf(request) === kind;
   return requests.size >= most && requests.values().filter(isAlike).length >= most
     ? `a page may have ${most} ${kind} in a room`

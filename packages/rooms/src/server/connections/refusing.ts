@@ -19,6 +19,6 @@ export async function failUnknown(
   const { topic } = request;
   if (await page.services.otherTopics.mayHave(topic)) {
     const reason = `this server has a version of the app without the topic ${JSON.stringify(topic)}`;
-    failRequest(page, request, 'Unavailable', reason);
+    failRequest(page, request, 'Unavailable', reason, true);
   } else failRequest(page, request, 'UnknownTopic', noSuchTopic(topic));
 }

@@ -86,6 +86,11 @@ export class FormerIndexes {
     });
   }
 
+  /** Whether the answers of `isGone` stay as they are until the next deploy. */
+  get isSettled(): boolean {
+    return !this.#mayBeInDeploy(this.#stored());
+  }
+
   /** Takes an index that the app lacks, or without fields a table. False if in doubt. */
   isGone(table: string, fields: readonly string[]): boolean {
     const name = nameOf(table, fields);

@@ -7,7 +7,8 @@ export function failRequest(
   { id, room, topic }: { readonly id: number; readonly room: string; readonly topic: string },
   errorName: MessageOf<FromServer, 'failed'>['errorName'],
   reason: string,
+  isLasting?: boolean,
 ): void {
   services.refusals.note(account.id, { action: 'read', room, topic, errorName, reason });
-  output.send({ type: 'failed', id, errorName, reason });
+  output.send({ type: 'failed', id, errorName, reason, ...(isLasting && { isLasting }) });
 }

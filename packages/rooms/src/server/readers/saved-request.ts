@@ -1,4 +1,5 @@
 /** An idle request of a page, as plain data. A later server can go on with it. */
+import type { Position } from '../../records/room-record.ts';
 
 export type SavedRequest = {
   readonly id: number;
@@ -19,6 +20,7 @@ export type SavedRequest = {
       readonly wishes: QueryWishes;
       readonly answer: SavedAnswer;
     }
+  | { readonly type: 'erasures'; readonly after?: Position | undefined }
   | { readonly type: 'count'; readonly unread: Unread }
 );
 

@@ -56,6 +56,8 @@ export interface Query {
 export interface NoQuery {
   readonly errorName: 'InvalidRequest' | 'Unavailable' | 'PageOutdated';
   readonly reason: string;
+  /** As in `failed`. */
+  readonly isLasting?: boolean;
 }
 
 export const topicIn = (name: string): string => name.split('?', 1)[0]!;
@@ -168,8 +170,11 @@ function problemOf(
   const { partition } = services.logs.of(topic, room);
   const fullName = joinName(topic, table);
   const described = tableOf(services.app, topic, table);
-  const absent = (what: string): NoQuery =>
-    services.formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what);
+  const { formerIndexes } = services;
+  const absent = (what: string): NoQuery => ({
+    ...(formerIndexes.isGone(fullName, described ? fields : []) ? gone(what) : lacking(what)),
+    isLasting: formerIndexes.isSettled,
+  });
   if (described === undefined) return absent(`the table ${fullName}`);
   const indexes = [[], ...Object.values(described.indexes ?? {})].map((it) => JSON.stringify(it));
   if (!indexes.includes(JSON.stringify(fields)))
