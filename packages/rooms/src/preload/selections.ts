@@ -4,12 +4,11 @@ import type { LiveStore, Loading, Room } from '../client/api.ts';
 import type { SelectionStore } from '../client/front/queries/selection-store.ts';
 import type { Known } from '../client/front/queries/coverage.ts';
 import type { HeldRows } from '../client/front/queries/held-rows.ts';
-import { Proofs } from '../client/front/queries/proofs.ts';
+import { Proofs, placeOf } from '../client/front/queries/proofs.ts';
 import type { Found } from '../client/front/queries/search.ts';
 import type { PreloadedAnswer } from '../client/front/queries/ties.ts';
 import { isSameRecord } from '../client/store/same-record.ts';
-import type { Selection } from '../queries/selection.ts';
-import { SUMMARY_KEY, nameOf, summaryIn } from '../queries/virtual-topic.ts';
+import { SUMMARY_KEY, lastIn, nameOf, summaryIn } from '../queries/virtual-topic.ts';
 import { STAMPED_MIN } from '../records/room-record.ts';
 import { addClaim, type Claim } from './claims.ts';
 import { offsetOf, unescaped, unpacked, type Preloaded, type PreloadedRecord } from './format.ts';
@@ -38,7 +37,7 @@ export function withBeginning<Snapshot extends Loading>(
   let beginning = first();
   let isNoted = false;
   let claim: Claim | undefined;
-  const answer = records.length > 0 ? answerOf(store.selection, records, preloaded) : undefined;
+  const answer = records.length > 0 ? answerOf(store, records, preloaded) : undefined;
   const { answers, lane } = store.held;
   const undoes = undoingOf(store.held, preloaded);
   const isLost = lossOf(store.held, preloaded, records);
@@ -151,14 +150,20 @@ const hasView = (records: readonly PreloadedRecord[]): boolean =>
   records.at(-1)!.timestampMs >= STAMPED_MIN;
 
 function answerOf(
-  selection: Selection,
+  { selection, held }: Pick<SelectionStore<unknown, Loading>, 'selection' | 'held'>,
   records: readonly PreloadedRecord[],
   preloaded: Preloaded,
 ): PreloadedAnswer {
   const { atMs = 0 } = preloaded;
   const offset = offsetOf(preloaded);
   const summary = records.find(({ key }) => key === SUMMARY_KEY)?.value;
-  const { last } = summary ? summaryIn(summary, selection) : {};
+  const placeAt = (key: string): string | undefined =>
+    placeOf(
+      held.described,
+      selection,
+      records.find((it) => it.key === key),
+    );
+  const last = summary ? lastIn(summaryIn(summary), selection, placeAt) : undefined;
   const loading = { isReady: true, error: undefined, completeAtMs: atMs };
   const known: Known = { selection, loading, last, span: [offset, offset] };
   const rows = records.filter(({ key, value }) => key && value);

@@ -41,7 +41,7 @@ export class Conditions {
   /** Set if the index cannot work, or if a value has a type that cannot match any row. */
   mismatch: string | undefined;
   indexing: Indexing;
-  /** Whether a test for equality takes the cut part of a long text (cut-keys.ts), which is as good, and short. */
+  /** Whether a filter's test for equality takes the cut part of a long text (cut-keys.ts), which is as good, and short. */
   cuts: boolean | undefined;
   readonly format: RowFormat | undefined;
   readonly #name: string;
@@ -68,14 +68,14 @@ export class Conditions {
   }
 
   /** Without a field, the condition is for the key. */
-  compare(field: string | undefined, condition: unknown): Compared {
+  compare(field: string | undefined, condition: unknown, mayCut?: boolean): Compared {
     const name = field ?? 'key';
     const types = new Set<string>();
     const isEqual = isValue(condition) || Object.hasOwn(condition as object, 'in');
     const equal = (value: unknown): IndexRange => {
       const part = (
         field
-          ? (this.cuts && isEqual && cutPartOf(value)) || this.partOf(field, value)
+          ? (mayCut && this.cuts && isEqual && cutPartOf(value)) || this.partOf(field, value)
           : typeof value === 'string' && partOfKey(value)
       ) as string;
       if (!part)

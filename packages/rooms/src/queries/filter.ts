@@ -78,7 +78,7 @@ export function predicateOf(
 
 /** A `test` for `predicateOf`. */
 export function testOf(conditions: Conditions, field: string, condition: unknown): Predicate {
-  const { ranges, isEqual } = conditions.compare(field, condition);
+  const { ranges, isEqual } = conditions.compare(field, condition, true);
   const [range] = ranges;
   return isEqual || !range
     ? ['in', field, ...ranges.map(([part]) => part)]

@@ -1,10 +1,10 @@
 /** A *predicate* is a query's `filter` in the form that the wire uses. It compares parts (index-key.ts), as an index does. */
-import { partOf } from './index-key.ts';
+import { SHORT_LENGTH_MAX, cutPartOf, partOf } from './index-key.ts';
 import { valuesAt } from './paths.ts';
 import { countInFront } from './ranges.ts';
 import { installed, type WordsTest } from './search/hook.ts';
 
-/** It holds if any value of the field passes. The parts of `in` are ascending, and `to` is not included. */
+/** It holds if any value of the field passes. The parts of `in` are ascending, and may be cut (cut-keys.ts). `to` is not included. */
 export type FieldTest =
   | readonly [operator: 'in', field: string, ...parts: string[]]
   | readonly [operator: 'range', field: string, from: string, to: string];
@@ -39,8 +39,12 @@ export function holdsFor(
   if (isTest(predicate)) {
     const [operator, field] = predicate;
     const parts = predicate.slice(2);
-    if (!known.has(field)) known.set(field, valuesAt(row, field).map(partOf));
-    return known.get(field)!.some((part) => {
+    const mayBeCut = operator === 'in' && parts.some((it) => it.length > SHORT_LENGTH_MAX);
+    const id = +mayBeCut + field;
+    const formsOf = (value: unknown): (string | undefined)[] =>
+      mayBeCut ? [partOf(value), cutPartOf(value)] : [partOf(value)];
+    if (!known.has(id)) known.set(id, valuesAt(row, field).flatMap(formsOf));
+    return known.get(id)!.some((part) => {
       if (part === undefined) return false;
       if (operator === 'range') return parts[0]! <= part && part < parts[1]!;
       return parts[countInFront(parts, (it) => it < part)] === part;

@@ -24,7 +24,7 @@ import { countInFront } from './ranges.ts';
  * - stored: the stored ones, because the reader's schema leaves them alone or it has none.
  * - undefined: the stored ones, and only of rows that have all fields. Earlier releases know nothing else. It is also
  *   what a schema gives that requires the fields and leaves them alone.
- * - cut: the same, with cut index keys (cut-keys.ts). It is for a page that compares with a huge text, or a page of 0.3.0 with a long one.
+ * - cut: the same, with cut index keys (cut-keys.ts). It is for a page of 0.3.0 that compares with a long text.
  */
 export type Indexing = 'output' | 'stored' | 'cut' | undefined;
 

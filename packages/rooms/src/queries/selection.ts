@@ -2,9 +2,10 @@
 import { checkOptions } from '@odradek/ports/options';
 import type { Indexes, QueryOptions } from './api.ts';
 import { Conditions, VALUES_MAX } from './conditions.ts';
+import { END_OF_RUN } from './cut-keys.ts';
 import type { RowFormat } from './field-types.ts';
 import { predicateOf, testOf } from './filter.ts';
-import { ABOVE, MISSING, partOfKey } from './index-key.ts';
+import { ABOVE, MISSING, TEXT_GOES_ON, partOfKey } from './index-key.ts';
 import { whyUnusable } from './index-problems.ts';
 import { IndexedField } from './indexed-field.ts';
 import { QUERY_OPTIONS } from './option-tables.ts';
@@ -89,9 +90,10 @@ export function checkedSelectionOf(
   const given =
     options.filter &&
     predicateOf(conditions, options.filter, (field, it) => testOf(conditions, field, it));
-  const { prefixes, ranges, ordering } = rangesOf(conditions, fields, options);
+  const { prefixes, ranges, ordering, tests } = rangesOf(conditions, fields, options);
   // An empty filter is none.
   let filter = `${given}` === 'and' ? undefined : given;
+  if (tests.length > 0) filter = filter ? ['and', filter, ...tests] : ['and', ...tests];
   if (isWords(fields[0])) {
     const { words } = Object(options.where);
     const combinations = prefixes.length * ranges.length;
@@ -154,6 +156,8 @@ interface Ranges {
   readonly ordering: readonly string[];
   /** Of the index keys behind a prefix. */
   readonly ranges: readonly IndexRange[];
+  /** The conditions that the ranges do not express exactly. */
+  readonly tests: readonly Predicate[];
 }
 
 function rangesOf(
@@ -175,6 +179,7 @@ function rangesOf(
   let ranges = ALL_KEYS;
   let prefixed = 0;
   let isEqual = true;
+  const tests: Predicate[] = [];
   for (const at of Object.keys(given).keys()) {
     conditions.check(isEqual && names[at]! in given, problem);
     const compared = conditions.compare(fields[at], given[names[at]!]);
@@ -183,6 +188,13 @@ function rangesOf(
       `the lists of \`where\` may have ${VALUES_MAX} combinations of values`,
     );
     isEqual = compared.isEqual;
+    const mayCut = conditions.cuts && isEqual && at >= merged && !options.start;
+    const isCut = mayCut && compared.ranges.some(([part]) => part.includes(TEXT_GOES_ON));
+    if (isCut || tests.length > 0) {
+      if (tests.length === 0) ranges = withPrefixes(startsOf(ranges), runsOf(compared.ranges));
+      tests.push(testOf(conditions, fields[at]!, given[names[at]!]));
+      continue;
+    }
     ranges = withPrefixes(startsOf(ranges), compared.ranges);
     const isSingle = at === prefixed && at < fields.length && ranges.length === 1;
     if (!isEqual || !(at < merged || isSingle)) continue;
@@ -194,8 +206,18 @@ function rangesOf(
     prefixed >= merged,
     `\`where\` needs a value or \`in\` for ${names.slice(0, merged).join(' and ')}`,
   );
-  return { prefixes, ordering: fields.slice(prefixed), ranges };
+  return { prefixes, ordering: fields.slice(prefixed), ranges, tests };
 }
+
+/** Takes ranges of single values, and widens that of a long text to all long texts with the same beginning. */
+const runsOf = (ranges: readonly IndexRange[]): IndexRange[] => [
+  ...new Map(
+    ranges.map(([from, to]): IndexRange => {
+      const [beginning, rest] = from.split(TEXT_GOES_ON);
+      return rest ? [beginning + TEXT_GOES_ON, beginning + END_OF_RUN] : [from, to];
+    }),
+  ),
+];
 
 const startsOf = (ranges: readonly IndexRange[]): string[] => ranges.map(([from]) => from);
 

@@ -3,7 +3,7 @@
  * repairs the answer without knowing of queries. docs/internals/queries.md has the rules.
  */
 import { serdes } from '@odradek/client/serdes';
-import { edgeBehind, isCut } from './cut-keys.ts';
+import { END_OF_RUN, edgeBehind, isCut } from './cut-keys.ts';
 import { ABOVE } from './index-key.ts';
 import type { Chain, LinkSummary } from './relations/steps.ts';
 import type { Indexing } from './row-keys.ts';
@@ -11,8 +11,8 @@ import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
 import type { PackedGroup } from './totals/tally.ts';
 
-/** Of the name as JSON in UTF-8. */
-export const NAME_BYTES_MAX = 64 * 1024;
+/** Of the name as JSON in UTF-8. It has room for two bounds as large as a record usually may be, with their escapes. */
+export const NAME_BYTES_MAX = 1024 * 1024;
 
 /** The answer to a count, or to a query with a limit, has a `Summary` under this key, which no row can have. */
 export const SUMMARY_KEY = '';
@@ -23,23 +23,33 @@ export interface Summary {
   readonly groups?: readonly PackedGroup[] | undefined;
   /** If more rows follow the window, the index key of its last row. */
   readonly last?: string;
-  /** Only on a server, if `last` has a long text: the `edgeBehind` it, which pages of 0.3.0 can compare with their cut keys. */
+  /** Only on a server, if the `last` of a sieve has a long text: the `edgeBehind` it, which pages of 0.3.0 can compare with their cut keys. */
   readonly lastRun?: string;
+  /** Set if the last row of a window has a long text: its stored key. The server then sends the `edgeBehind` it as `last`. */
+  readonly lastKey?: string | undefined;
   /** Of a relation. */
   readonly links?: readonly LinkSummary[];
 }
 
 /** A `lastRun` is sent as `last`, and `last` is then sent as `wholeLast`. */
-interface SentSummary extends Summary {
+export interface SentSummary extends Summary {
   readonly wholeLast?: string | undefined;
 }
 
 /** Takes the value under `SUMMARY_KEY`. */
-export function summaryIn(bytes: Uint8Array, { isDescending }: Selection): Summary {
-  const { wholeLast, ...summary } = serdes.json.deserialize(bytes) as SentSummary;
-  const last = wholeLast ?? summary.last;
-  if (last === undefined) return summary;
-  return { ...summary, last: isCut(last) ? edgeBehind(last, isDescending) : last };
+export const summaryIn = (bytes: Uint8Array): SentSummary =>
+  serdes.json.deserialize(bytes) as SentSummary;
+
+/** The `last` of a summary as a page compares it. `placeAt` gives the index key of a row of the answer. */
+export function lastIn(
+  { last, wholeLast, lastKey }: SentSummary,
+  { isDescending }: Selection,
+  placeAt?: (storedKey: string) => string | undefined,
+): string | undefined {
+  if (wholeLast ?? !last) return wholeLast;
+  if (lastKey === undefined) return isCut(last!) ? edgeBehind(last!, isDescending) : last;
+  // Without that row, the answer proves nothing about its run.
+  return placeAt?.(lastKey) ?? (isDescending ? last + END_OF_RUN : `${last!.slice(0, -1)} `);
 }
 
 /** Set if the selection stands for a relation (relations/steps.ts). */

@@ -4,7 +4,10 @@ import { expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { startBoard } from '../testing/test-board.ts';
 
-const links = topic<{ url: string }>('links', { keep: 'latest', indexes: { byUrl: ['url'] } });
+const links = topic<{ url: string; note?: string }>('links', {
+  keep: 'latest',
+  indexes: { byUrl: ['url'], byNote: ['url', 'note'] },
+});
 const index = 'byUrl';
 const urlOf = (end: string, length = 300): string => 'x y'.repeat(length / 3) + end;
 const after = mutation('after', {
@@ -73,7 +76,7 @@ it('pages, mutations and server code sort long texts, also live and offline', as
   expect(page.errors).toEqual([]);
 });
 
-it('finds and counts texts that are too long for the name of a query', async () => {
+it('finds and counts huge texts by their hashes', async () => {
   const { world, put, page, room, list } = await start('abc', 90_000);
   const [a, b] = [urlOf('a', 90_000), urlOf('b', 90_000)];
   const all = await list({});
@@ -85,7 +88,42 @@ it('finds and counts texts that are too long for the name of a query', async () 
   await put('c', 'b');
   await world.until(() => counted().count === 2 && one() === 'b,c' && all() === 'a,b,c');
   expect(two().split(',').sort()).toEqual(['a', 'b', 'c']);
-  expect(() => query(room, links, { index, where: { url: { gt: a } } })).toThrow(RangeError);
+  expect(page.errors).toEqual([]);
+});
+
+it('compares with huge bounds, and with several huge values', async () => {
+  const { world, server, page, room, list } = await start('abcd', 30_000);
+  const [a, b, c] = [...'abc'].map((end) => urlOf(end, 30_000)) as [string, string, string];
+  const url = { gt: a, lte: c };
+  expect((await list({ where: { url } }))()).toBe('b,c');
+  expect((await list({ start: { key: 'c', value: { url: c } } }))()).toBe('c,d');
+  const counted = watched(count(room, links, { index, where: { url } }));
+  await world.until(() => counted().count === 2);
+  const many = [...'bde'].map((end) => urlOf(end, 30_000));
+  expect((await list({ where: { url: { in: [...many, 'short'] } } }))()).toBe('b,d');
+  expect((await list({ filter: { url: { in: many } } }))()).toBe('b,d');
+
+  for (const key of 'zxyw')
+    await world.result(server.publish(links, { key, value: { url: b, note: urlOf(key) } }));
+  const where = { url: b, note: { gte: urlOf('x') } };
+  expect((await list({ index: 'byNote', where, order: 'desc' }))()).toBe('z,y,x');
+  expect(page.errors).toEqual([]);
+});
+
+it('many lists of huge texts cost little memory, also while they are read', async () => {
+  const limits = {
+    user: { memoryBytes: 500_000, scannedRowsPerSecond: 1e6 },
+    connection: { scannedRowsPerSecond: 1e6 },
+  };
+  const { world, page, room } = await start('hdgbeafc', 60_000, limits);
+  const lists = Array.from({ length: 12 }, (_, at) => {
+    const where = { url: { gte: 'a'.repeat(at) } };
+    return watched(query(room, links, { index, where, limit: 6, order: at % 2 ? 'desc' : 'asc' }));
+  });
+  await world.until(() => lists.every((it) => it().isReady));
+  expect(lists.map((it) => [keysOf(it().rows), it().isComplete, it().hasMore])).toEqual(
+    lists.map((_, at) => [at % 2 ? 'h,g,f,e,d,c' : 'a,b,c,d,e,f', true, true]),
+  );
   expect(page.errors).toEqual([]);
 });
 

@@ -94,6 +94,7 @@ const UNSENT_BYTES_MAX = 4096;
 /** With more, the page stops reading until it is online. */
 const EARLY_ANSWERS_MAX = 100;
 const PATIENCE_MAX = 16;
+const EARLIER_NAME_LENGTH_MAX = 16 * 1024;
 const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check', 'verify']);
 const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'reviewed', 'failed']);
 
@@ -176,7 +177,12 @@ export class ServerLink {
     const id = early?.id ?? ++this.#lastId;
     this.#requests.set(id, onAnswer);
     if (rows && request.type === 'follow') this.lentRows.open(id, request, rows);
-    if (!early) this.send({ ...request, id });
+    // A server of 0.3.0 would end the connection at a longer name. It refuses the beginning of one.
+    const topic = request.topic.slice(
+      0,
+      this.welcome?.laterVersions ? undefined : EARLIER_NAME_LENGTH_MAX,
+    );
+    if (!early) this.send({ ...request, topic, id });
     return {
       id,
       cancel: () => {

@@ -16,6 +16,9 @@ type Check = (value: unknown) => boolean;
 
 const REMOVED_FIELDS_MAX = 256;
 
+/** Only the name of a query may make a message larger. */
+export const MESSAGE_BYTES_MAX = 128 * 1024;
+
 const text =
   (lengthMax: number): Check =>
   (value) =>

@@ -24,7 +24,7 @@ import { Allowance } from '../users/allowance.ts';
 import { Changes, fraction, type MaybePromise } from '../waiting.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { ALARM_STEP_MS, type Alarms, type Sleeper, type Slot } from './alarms.ts';
-import { checkMessage } from './check-message.ts';
+import { MESSAGE_BYTES_MAX, checkMessage } from './check-message.ts';
 import { Output, type Outputs } from './output.ts';
 import { PageLogin, type Bye, type LoginHost } from './page-login.ts';
 import type { ServedRooms } from './page-rooms.ts';
@@ -336,6 +336,8 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
   }
 
   #handle(message: FromPage, messageBytes: number, body: Uint8Array): void {
+    if (messageBytes > MESSAGE_BYTES_MAX && message.type !== 'follow' && message.type !== 'check')
+      throw new InvalidFrame(`a message may have ${MESSAGE_BYTES_MAX} bytes`);
     if (message.type !== 'ping' && message.type !== 'pong') this.#pages.usedMs = this.#heardMs;
     if (message.type === 'hello' && this.login === undefined) return this.#hello(message);
     if (message.type === 'hello' || this.rooms === undefined)

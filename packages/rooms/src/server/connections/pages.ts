@@ -10,9 +10,10 @@ import { PageConnection, welcomeEndOf, type PageList } from './page-connection.t
 import { PageRooms } from './page-rooms.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
+import { MESSAGE_BYTES_MAX } from './check-message.ts';
+import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
 import { Outputs } from './output.ts';
 
-const MESSAGE_BYTES_MAX = 128 * 1024;
 /** A record that is somewhat too large gets a refusal, and does not end the connection. */
 const BODY_TOLERANCE_BYTES = 64 * 1024;
 /** Lets the pages return about as fast as the next server can admit them. */
@@ -44,7 +45,7 @@ export class Pages implements PageList {
     this.ready = ready;
     this.alarms = new Alarms(services.clock);
     const bodyBytes = services.app.limits.recordBytes + BODY_TOLERANCE_BYTES;
-    this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX, bodyBytes };
+    this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX + NAME_BYTES_MAX, bodyBytes };
     this.welcomeEnd = welcomeEndOf(services);
     // The host decides what a failed start means.
     ready.then(() => watchRestarts(services, () => this.#doubtCalls())).catch(() => {});

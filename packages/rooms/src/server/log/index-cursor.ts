@@ -173,14 +173,9 @@ export class IndexCursor {
     viewer?: Viewer,
   ): PlacedRow | undefined {
     if (!whole?.value || entered === undefined || this.ranges.length === 0) return undefined;
-    const { fields, indexing, prefixes } = this.#selection;
-    const ownKey = prefixes ? this.#keyOfChanged(this.#order, whole) : entered;
+    const ownKey = this.#selection.prefixes ? this.#keyOfChanged(this.#order, whole) : entered;
     if (ownKey === undefined) return undefined;
-    const merged = prefixes ? partsOf(prefixes[0]!).length : 0;
-    const hideable = (
-      viewer && hasPartialRows(indexing) ? hideableIn(viewer.table.value, fields) : []
-    ).flatMap((at) => (at < merged ? [] : at - merged));
-    const passed = [ownKey, ...hiddenPlacesOf(ownKey, hideable)].filter((it) => this.covers(it));
+    const passed = this.#placesAt(ownKey, viewer).filter((it) => this.covers(it));
     const placed = passed.length > 0 ? this.#tested(whole, ownKey, ownKey, viewer) : undefined;
     if (!placed || !passed.includes(placed.indexKey)) return undefined;
     if (!this.#selection.filter) return placed;
@@ -203,6 +198,12 @@ export class IndexCursor {
     return placed !== undefined && lacksField(placed.indexKey) && !this.covers(placed.indexKey);
   }
 
+  /** All index keys at which a step can pass this row. */
+  placesOf(table: RowsDescription, whole: LogRecord, viewer: Viewer | undefined): string[] {
+    const ownKey = indexKeyOfRow(table, this.#order, keyInTable(whole.key!), whole);
+    return ownKey === undefined ? [] : this.#placesAt(ownKey, viewer);
+  }
+
   /** Undefined is the end. */
   moveTo(edge: string | undefined): void {
     const { ranges, isDescending } = this.#selection;
@@ -222,6 +223,16 @@ export class IndexCursor {
     if (this.#onNewerRow === undefined || selection.ranges.length === 0) return;
     if (indexes.mayLackNewerRows(selection) && indexes.lacksNewerRows(this.#room, selection))
       this.#onNewerRow();
+  }
+
+  /** The index keys at which a viewer can find the row that has `ownKey`. */
+  #placesAt(ownKey: string, viewer: Viewer | undefined): string[] {
+    const { fields, indexing, prefixes } = this.#selection;
+    const merged = prefixes ? partsOf(prefixes[0]!).length : 0;
+    const hideable = (
+      viewer && hasPartialRows(indexing) ? hideableIn(viewer.table.value, fields) : []
+    ).flatMap((at) => (at < merged ? [] : at - merged));
+    return [ownKey, ...hiddenPlacesOf(ownKey, hideable)];
   }
 
   /** As `#placed`, for a row that it has found at the index key `at`. */

@@ -22,7 +22,13 @@ import { isOfPage, writerKeyOf, type LogRecord } from '../log/log-record.ts';
 import { shownTo } from './actor-records.ts';
 import { kindOfTopic } from '../admission/actor-version.ts';
 import type { Services } from '../services.ts';
-import { blankRecord, summaryRecord, summaryUpTo } from './queries/made-records.ts';
+import { storedKeyAt } from '../log/parked-edge.ts';
+import {
+  blankRecord,
+  sievedSummaryUpTo,
+  summaryRecord,
+  summaryUpTo,
+} from './queries/made-records.ts';
 import { queryIn } from './queries/query-names.ts';
 import { stampOf, stamped } from './queries/user-stamp.ts';
 import { checkRight, selectOnce, type SelectRequest } from './select-once.ts';
@@ -118,10 +124,14 @@ async function packSelection(
     ? await selectWithRelations(services, request, branches)
     : { ...(await (isPlain ? selectPlain : selectOnce)(services, request)), related: undefined };
   records.sort((one, other) => one.offset - other.offset);
-  const summary = {
-    ...summaryUpTo(last, selection.isDescending),
-    ...(selection.sieve && { links: [] }),
-  };
+  const summary = selection.sieve
+    ? sievedSummaryUpTo(last, selection.isDescending)
+    : summaryUpTo(
+        last === undefined
+          ? undefined
+          : { key: storedKeyAt(selection.table, last), indexKey: last },
+        selection.isDescending,
+      );
   if (selection.limit < Infinity) records.push(summaryRecord(summary));
   const views = services.app.rulesOf(room)?.view;
   const isViewed = readBy([selection]).some((it) => views?.has(joinName(topic, it.table)));

@@ -4,6 +4,7 @@ import {
   SUMMARY_KEY,
   chainIn,
   headOf,
+  lastIn,
   summaryIn,
   type Summary,
 } from '../../../queries/virtual-topic.ts';
@@ -18,6 +19,7 @@ import type { Wanted } from '../wants.ts';
 import type { Accepted, Known, KnownLinks } from './coverage.ts';
 import type { Floors } from './floors.ts';
 import { pickRows } from './pick-rows.ts';
+import { placeOf } from './proofs.ts';
 import { keysOf } from './search.ts';
 import { checkStored, type Verdict } from './stored-check.ts';
 
@@ -281,7 +283,12 @@ export class Answer {
         this.#set(row.key!, row);
       }
       const { lastOffset, writer, ownSequence } = change ?? this.marks;
-      const { count = 0, last, groups, links } = this.#summary();
+      const summary = this.#summary();
+      const { count = 0, groups, links } = summary;
+      const { selection } = this.known;
+      const last = lastIn(summary, selection, (key) =>
+        placeOf(this.#topic, selection, rows.get(key)),
+      );
       const rank = this.#isLive ? Infinity : lastOffset;
       if (rank !== this.rank) for (const key of rows.keys()) changed.add(key);
       const stillLacksRow = !this.#isLive && rank === this.rank && this.known.lacksRow;
@@ -302,7 +309,7 @@ export class Answer {
         related: links && this.readLinks?.(links),
         lacksRow,
         hasNewer: this.#newer.size > 0,
-        selection: this.known.selection,
+        selection,
         loading: loadingAfter(this.known.loading, update, this.#room, !change),
       };
     }
@@ -339,8 +346,7 @@ export class Answer {
 
   #summary(): Summary {
     const bytes = this.rows.get(SUMMARY_KEY)?.value;
-    if (bytes && bytes !== this.#parsed?.[0])
-      this.#parsed = [bytes, summaryIn(bytes, this.known.selection)];
+    if (bytes && bytes !== this.#parsed?.[0]) this.#parsed = [bytes, summaryIn(bytes)];
     return bytes ? this.#parsed![1] : {};
   }
 

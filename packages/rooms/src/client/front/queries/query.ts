@@ -47,17 +47,13 @@ export function checkedQueryOf(of: AnyTopic, options: unknown): CheckedQuery {
   return { ...checked, plan, mismatch: checked.mismatch ?? plan?.mismatch };
 }
 
-// `loadMore` adds digits.
-const isTooLarge = (name: string): boolean => utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX;
+/** A longer name tests long texts for equality by their hashes. That is slower, because the server cannot seek them. */
+const WHOLE_NAME_LENGTH_MAX = 16 * 1024;
 
-/** Texts that are too long for a name are compared by their hashes, if the index and the query are as plain as in release 0.3.0. */
 const fittingSelectionOf: typeof checkedSelectionOf = (of, options, usualLimit) => {
   const whole = checkedSelectionOf(of, options, usualLimit);
-  if (!whole.selection.indexing || !isTooLarge(nameOf(of.name, whole.selection))) return whole;
-  const { selection, previous } = checkedSelectionOf(of, options, usualLimit, true);
-  return (selection.indexing ?? selection.filter ?? selection.prefixes ?? previous)
-    ? whole
-    : { ...whole, selection: { ...selection, indexing: 'cut' } };
+  const isShort = nameOf(of.name, whole.selection).length <= WHOLE_NAME_LENGTH_MAX;
+  return isShort ? whole : checkedSelectionOf(of, options, usualLimit, true);
 };
 
 /** `wrap` gets the store of the rows from the start on. */
@@ -140,7 +136,8 @@ export function storeOf<S extends SelectionStore<unknown, Loading>>(
     () => new Map<string, S>(),
   );
   if (!stores.has(name)) {
-    if (isTooLarge(name))
+    // `loadMore` adds digits.
+    if (utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX)
       throw new RangeError(
         `a query of ${of.name}: its values may take ${NAME_BYTES_MAX} bytes together`,
       );

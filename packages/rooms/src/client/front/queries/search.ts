@@ -3,7 +3,7 @@ import { ABOVE, valueOfPart } from '../../../queries/index-key.ts';
 import { mayHaveRowsOf } from '../../../queries/overlap.ts';
 import { isWithin, needsValues, type Selection } from '../../../queries/selection.ts';
 import { storedKeyOf, tableOfKey } from '../../../queries/tables.ts';
-import { SUMMARY_KEY, nameOf, summaryIn } from '../../../queries/virtual-topic.ts';
+import { SUMMARY_KEY, lastIn, nameOf, summaryIn } from '../../../queries/virtual-topic.ts';
 import type { SearchUpdate, SearchedCopy } from '../../link.ts';
 import type { CopiedRecord } from '../../storage/format.ts';
 import type { SharedRow } from '../../storage/row-set-format.ts';
@@ -149,9 +149,10 @@ export class Pass {
       atMs = Math.max(atMs, atMsOf(copy));
       ownSequence = Math.max(ownSequence, copy.ownSequence);
       if (row === undefined || isUnreadable) known.lacksRow = true;
-      else if (key === SUMMARY_KEY && selection.limit < Infinity)
-        Object.assign(known, summaryIn(row.value!, selection));
-      else if (selection.indexing === 'output' && row.offset <= copy.offset)
+      else if (key === SUMMARY_KEY && selection.limit < Infinity) {
+        const summary = summaryIn(row.value!);
+        Object.assign(known, summary, { last: lastIn(summary, selection) });
+      } else if (selection.indexing === 'output' && row.offset <= copy.offset)
         known.isForeign ||=
           hasPlace(this.#topic, selection, row) &&
           !isWithin(selection.ranges, placeOf(this.#topic, selection, row));

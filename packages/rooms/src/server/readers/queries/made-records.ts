@@ -19,14 +19,37 @@ export const positionOf = (partition: FollowedPartition): Position => ({
 export const blankRecord = ({ offset, timestampMs }: Position): LogRecord =>
   new LogRecord({ offset, timestampMs, key: null, value: null, headers: NO_HEADERS });
 
-/** Of a window. `last` is as in `Summary`. */
-export function summaryUpTo(last: string | undefined, isDescending: boolean): Summary {
-  if (last === undefined) return {};
-  return last.includes(TEXT_GOES_ON) ? { last, lastRun: edgeBehind(last, isDescending) } : { last };
+export interface LastRow {
+  readonly key: string;
+  /** Only the `edgeBehind` it, if the row `isShortened`. */
+  readonly indexKey: string;
+  readonly isShortened?: true;
 }
 
-const textOf = ({ count, last, lastRun, links, groups }: Summary): string =>
-  JSON.stringify({ count, last: lastRun ?? last, wholeLast: lastRun && last, links, groups });
+/** Of a window. It names a last row with a long text, so that nobody has to keep or send that row's index key. */
+export function summaryUpTo(last: LastRow | undefined, isDescending: boolean): Summary {
+  if (last === undefined) return {};
+  const { key, indexKey, isShortened } = last;
+  if (isShortened) return { last: indexKey, lastKey: key };
+  if (!indexKey.includes(TEXT_GOES_ON)) return { last: indexKey };
+  return { last: edgeBehind(indexKey, isDescending), lastKey: key };
+}
+
+/** Of a query with a sieve. `last` is as in `Summary`. */
+export function sievedSummaryUpTo(last: string | undefined, isDescending: boolean): Summary {
+  if (!last?.includes(TEXT_GOES_ON)) return { ...(last !== undefined && { last }), links: [] };
+  return { last, lastRun: edgeBehind(last, isDescending), links: [] };
+}
+
+const textOf = ({ count, last, lastRun, lastKey, links, groups }: Summary): string =>
+  JSON.stringify({
+    count,
+    last: lastRun ?? last,
+    wholeLast: lastRun && last,
+    lastKey,
+    links,
+    groups,
+  });
 
 /**
  * Its offset is in no range of a comparison, and is no position. Its time stands for its content in a digest. With `before`, which

@@ -366,7 +366,11 @@ export class QuerySender implements Outlet {
     if (isLive && summary === this.#toldSummary) return;
     const told =
       summary.count ??
-      hashOfText(summary.last ?? JSON.stringify(summary.links ?? summary.groups) ?? '');
+      hashOfText(
+        summary.last?.concat(summary.lastKey ?? '') ??
+          JSON.stringify(summary.links ?? summary.groups) ??
+          '',
+      );
     const before = isLive && this.wishes.patches ? this.#toldSummary : undefined;
     if (!isLive || told !== this.told) this.send([summaryRecord(summary, before)]);
     this.told = told;

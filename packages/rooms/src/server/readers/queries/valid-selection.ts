@@ -29,9 +29,7 @@ export function isValid(selection: Selection): boolean {
   return (
     Object.keys(rest).join() === 'isDescending' &&
     Array.isArray(fields) &&
-    (indexing === undefined ||
-      (hasValues && ['output', 'stored'].includes(indexing)) ||
-      (indexing === 'cut' && hasValues && !(prefixes ?? filter ?? grouping))) &&
+    (indexing === undefined || (hasValues && ['output', 'stored'].includes(indexing))) &&
     [table, ...fields, ...ranges.flat()].every(isText) &&
     (table === '' || TABLE_NAME.test(table)) &&
     ranges.length * (prefixes?.length ?? 1) <= VALUES_MAX &&

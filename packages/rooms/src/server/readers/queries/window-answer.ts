@@ -1,5 +1,6 @@
 /** The first rows of a selection. It knows their places, and that of one more, but holds no values. */
 import { edgeBehind } from '../../../queries/cut-keys.ts';
+import { TEXT_GOES_ON } from '../../../queries/index-key.ts';
 import { countInFront } from '../../../queries/ranges.ts';
 import type { IndexRange, Selection } from '../../../queries/selection.ts';
 import type { Summary } from '../../../queries/virtual-topic.ts';
@@ -9,6 +10,7 @@ import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { IndexCursor, Viewer } from '../../log/index-cursor.ts';
 import { LogRecord } from '../../log/log-record.ts';
+import { ParkedEdge } from '../../log/parked-edge.ts';
 import { COSTS } from '../../users/accounts.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
@@ -22,7 +24,7 @@ import {
   type SnapshotTools,
   type Tools,
 } from './answer.ts';
-import { KEPT_LENGTH, beginningOf, copyOf } from './long-keys.ts';
+import { KEPT_LENGTH, copyOf } from './long-keys.ts';
 import { positionOf, summaryUpTo, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
 import { digestOfRows, lackedRows, seemsToHave } from './settled-rows.ts';
@@ -33,9 +35,15 @@ import { WindowSnapshot, type Place } from './window-snapshot.ts';
  * A window whose index keys have more than so many characters beyond `KEPT_LENGTH` keeps only their beginnings.
  * It then has to read its rows again whenever one comes or changes.
  */
-const LONG_CHARACTERS_MAX = 256 * 1024;
+const LONG_CHARACTERS_MAX = 32 * 1024;
 
-const excessOf = ({ indexKey }: Place): number => Math.max(0, indexKey.length - KEPT_LENGTH);
+/** To compute so many characters of an index key costs as much as to read one row. */
+const CHARACTERS_PER_ROW = 2048;
+
+const excessOf = ({ indexKey }: Place): number =>
+  indexKey.length > KEPT_LENGTH && indexKey.includes(TEXT_GOES_ON)
+    ? indexKey.length - KEPT_LENGTH
+    : 0;
 
 /** Each of the two maps pays for half of a row. */
 const bytesOf = (place: Place | undefined): number =>
@@ -63,10 +71,12 @@ export class WindowAnswer implements Answer {
   #placeBytes = 0;
   /** The sum of `excessOf` for `#places`. */
   #longCharacters = 0;
-  /** How many of them are shortened. The last two never are, because the summary and the cursor need their keys. */
+  /** How many of them are shortened. With any, the cursor may be beyond its row, and each change makes it read its rows again. */
   #shortened = 0;
-  /** Whether even these two may be shortened, and the cursor may be beyond its row. Any change then makes it read its rows again. */
-  #isCondensed = false;
+  /** Set between two steps of a scan that has come to a huge index key. The cursor is then beyond that key. */
+  #parked: ParkedEdge | undefined;
+  /** False after a row has given another index key than the store has, as it does if a migration reads the clock. */
+  #mayPark = true;
   /** The price of its steps since its work has begun. */
   #scanned = 0;
   /** How many records it has sent since the page fell behind, or since its last snapshot. Undefined while the page keeps up. */
@@ -90,7 +100,8 @@ export class WindowAnswer implements Answer {
   }
 
   get bytes(): number {
-    return this.#placeBytes + this.#cursor.bytes + (this.#snapshot?.bytes ?? 0);
+    const edgeBytes = this.#hasHugeEdge ? 2 * this.#cursor.edge!.length : 0;
+    return this.#placeBytes + edgeBytes + this.#cursor.bytes + (this.#snapshot?.bytes ?? 0);
   }
 
   get isWasteful(): boolean {
@@ -108,7 +119,7 @@ export class WindowAnswer implements Answer {
 
   get summary(): Summary | undefined {
     if (this.#asleep) return undefined;
-    return summaryUpTo(this.#next && this.#places.at(-2)!.indexKey, this.#selection.isDescending);
+    return summaryUpTo(this.lastPlace, this.#selection.isDescending);
   }
 
   /** The last row, if more follow. */
@@ -132,7 +143,7 @@ export class WindowAnswer implements Answer {
     this.#snapshot?.rows.doubt();
     this.#cursor = cursorOf(this.#outlet, this.#selection);
     this.#asleep = undefined;
-    this.#isCondensed = false;
+    this.#parked = undefined;
     while (this.#places.length > 0) this.#remove(this.#places.at(-1)!.key);
   }
 
@@ -149,7 +160,7 @@ export class WindowAnswer implements Answer {
     if (this.#asleep) return this.doubt();
     const placed = this.#cursor.find(after, to, this.#viewer);
     if (!placed) this.#drop(key);
-    else if (this.#shortened > 0 || this.#isCondensed) this.doubt();
+    else if (this.#shortened > 0 || this.#parked) this.doubt();
     else this.#put(placed.indexKey, placed.row);
   }
 
@@ -177,13 +188,11 @@ export class WindowAnswer implements Answer {
     outlet.send(records);
   }
 
-  /** For an owner of many windows, which does not use `summary`. It then keeps no long index key at all. */
+  /** For an owner of many windows. It then keeps no long index key at all. */
   condense(): void {
     if (this.#longCharacters === 0 || this.#lacksRows) return;
-    this.#shorten(this.#places.length);
-    this.#isCondensed = true;
-    const edge = this.#shortEdge(this.#cursor.edge);
-    this.#cursor.moveTo(edge && copyOf(edge));
+    this.#shorten();
+    this.#cursor.moveTo(this.#next?.indexKey);
   }
 
   close(): void {
@@ -251,12 +260,34 @@ export class WindowAnswer implements Answer {
   }
 
   #scan(store: RoomStore, count: number): number {
+    const wasParked = this.#parked !== undefined;
+    if (this.#parked) this.#unpark(store, this.#parked);
+    const resumeCost = wasParked ? 1 + (this.#cursor.edge?.length ?? 0) / CHARACTERS_PER_ROW : 0;
     const { rows, cost } = this.#cursor.read(store, count, this.#viewer);
     for (const { indexKey, row } of rows) {
       this.#put(indexKey, row);
       if (this.#next) break;
     }
-    return cost;
+    if (this.#mayPark && this.#hasHugeEdge) this.#park(store, this.#cursor.edge!);
+    return cost + resumeCost;
+  }
+
+  get #hasHugeEdge(): boolean {
+    return this.#lacksRows && (this.#cursor.edge?.length ?? 0) > LONG_CHARACTERS_MAX;
+  }
+
+  #park(store: RoomStore, edge: string): void {
+    this.#parked = new ParkedEdge(store, this.#outlet.room, this.#selection.table, edge);
+    this.#cursor.moveTo(copyOf(this.#shortEdge(edge)!));
+  }
+
+  #unpark(store: RoomStore, parked: ParkedEdge): void {
+    const table = this.#outlet.partition.tableOf(this.#selection.table);
+    const edge = parked.restore(store, (row) => this.#cursor.placesOf(table, row, this.#viewer));
+    this.#parked = undefined;
+    if (edge !== undefined) return this.#cursor.moveTo(edge);
+    this.#mayPark = parked.hasChanged(store);
+    this.doubt();
   }
 
   #readDue({ rows }: RoomStore, count: number): number {
@@ -343,7 +374,7 @@ export class WindowAnswer implements Answer {
     if (this.#places.length > this.#selection.limit + 1)
       this.#set(this.#byKey, this.#places.pop()!.key, undefined);
     this.#note(key, row);
-    if (this.#longCharacters > LONG_CHARACTERS_MAX) this.#shorten(this.#places.length - 2);
+    if (this.#longCharacters > LONG_CHARACTERS_MAX) this.#shorten();
     const next = this.#next;
     if (next === undefined) return;
     this.#note(next.key);
@@ -351,7 +382,7 @@ export class WindowAnswer implements Answer {
   }
 
   #drop(key: string): void {
-    if (this.#isCondensed && this.#byKey.has(key)) this.doubt();
+    if (this.#shortened > 0 && this.#byKey.has(key)) this.doubt();
     else this.#remove(key);
   }
 
@@ -367,11 +398,11 @@ export class WindowAnswer implements Answer {
     if (next) this.#note(next.key);
   }
 
-  #shorten(count: number): void {
-    for (let at = 0; at < count; at++) {
-      const place = this.#places[at]!;
+  #shorten(): void {
+    for (const [at, place] of this.#places.entries()) {
       if (excessOf(place) === 0) continue;
-      this.#places[at] = { ...place, indexKey: beginningOf(place.indexKey), isShortened: true };
+      const indexKey = copyOf(edgeBehind(place.indexKey, this.#selection.isDescending));
+      this.#places[at] = { ...place, indexKey, isShortened: true };
       this.#set(this.#byKey, place.key, this.#places[at]);
       if (this.#sent.get(place.key) === place) this.#set(this.#sent, place.key, this.#places[at]);
     }

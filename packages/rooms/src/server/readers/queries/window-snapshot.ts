@@ -16,7 +16,7 @@ import { PastRows, type PastRow } from './past-rows.ts';
 /** Where a row of a window is. Its time is a result of `digestTimeOf`. */
 export interface Place extends Position {
   readonly key: string;
-  /** Only its beginning, if the place `isShortened`. */
+  /** Only the `edgeBehind` it, if the place `isShortened`. */
   readonly indexKey: string;
   readonly isShortened?: true;
 }
@@ -68,7 +68,7 @@ export class WindowSnapshot implements PastState {
 
   /** It names the last row that is left, because the index key of a lost row has some of that row's values. */
   get summary(): Summary {
-    return summaryUpTo(this.#lastPlace?.indexKey, this.#isDescending);
+    return summaryUpTo(this.#lastPlace, this.#isDescending);
   }
 
   get bytes(): number {
@@ -79,11 +79,11 @@ export class WindowSnapshot implements PastState {
     return this.rows.hasLostRows;
   }
 
-  /** Without a last row and its whole index key, a summary could not say that there are more. */
+  /** Without a last row, a summary could not say that there are more. */
   get isBroken(): boolean {
-    if (this.rows.isBroken) return true;
-    if (!this.#hasMore || !this.rows.hasLostRows) return false;
-    return this.#lastPlace?.isShortened ?? this.#places.size === 0;
+    return (
+      this.rows.isBroken || (this.#hasMore && this.rows.hasLostRows && this.#places.size === 0)
+    );
   }
 
   get isSent(): boolean {

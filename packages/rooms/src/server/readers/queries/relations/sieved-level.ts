@@ -23,7 +23,7 @@ import type { IndexCursor, PlacedRow, Viewer } from '../../../log/index-cursor.t
 import { LogRecord } from '../../../log/log-record.ts';
 import { cursorOf, type RowChange } from '../answer.ts';
 import { KEPT_LENGTH, beginningOf, edgeBehindBeginning } from '../long-keys.ts';
-import { summaryUpTo } from '../made-records.ts';
+import { sievedSummaryUpTo } from '../made-records.ts';
 import { viewerIn, type ChainLevel, type Intervals, type LevelHost } from './level.ts';
 import { Probes } from './probes.ts';
 
@@ -107,7 +107,7 @@ export class SievedLevel implements ChainLevel {
 
   get summary(): Summary {
     const last = this.#next && this.#wholeKeyOf(this.#passing[this.#root.limit - 1]!);
-    return { ...summaryUpTo(last, this.#root.isDescending), links: [] };
+    return sievedSummaryUpTo(last, this.#root.isDescending);
   }
 
   apply(change: RowChange): void {
