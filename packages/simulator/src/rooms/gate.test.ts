@@ -460,6 +460,25 @@ describe('a schema that converts its own output again', () => {
     expect(JSON.parse(await stored('rows'))).toEqual(expected === 'ok' ? value : STORED);
   });
 
+  it.each<[string, z.ZodType, unknown, number]>([
+    ['cents', euros, 1250, 1],
+    ['whole cents', z.int().transform((cents) => cents / 100), 1250, 1],
+    ['a trimmed text', z.string().trim(), ' a ', 0],
+    ['a rounded number', z.number().transform(Math.round), 1.5, 0],
+  ])(
+    'is reported once, also at a new record, or not at all: %s',
+    async (_, price, value, count) => {
+      const { world, send } = await start(z.object({ price }));
+      for (const to of ['events', 'events'])
+        expect(await send(to, JSON.stringify({ price: value }))).toBe('ok');
+      const logged = world.trace
+        .lastLines('s1')
+        .map(({ text }) => text)
+        .join('\n');
+      expect(logged.split('is converted twice').length - 1).toBe(count);
+    },
+  );
+
   it('takes a field that an update names for input, but not the parts of a list', async () => {
     const { room, run, send, stored } = await start(Priced);
     await run(room.publish('rows', { key: 'k', value: STORED }));

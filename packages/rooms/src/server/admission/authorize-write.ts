@@ -11,6 +11,7 @@ import type { Services } from '../services.ts';
 import { whyRefused, type Asking, type RuleCaller } from '../users/rule-evaluator.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
 import { whyNoParent } from './authorize-child.ts';
+import { takeSample } from './conversion-warning.ts';
 import { convertedIn, whyConvertedTwice } from './converted-twice.ts';
 import { decoded, presentValue, uncheckedValue, type Decoded } from './decode.ts';
 import { addedReferences } from './files/added-references.ts';
@@ -178,8 +179,8 @@ function withValue(it: Authorization, validated: Validated | Refused, sight?: Si
   it.seen = validated.seen;
   // Under a view only the shown row counts, so that a refusal tells nothing of the rest.
   const replaced = sight?.shown ?? it.row ?? it.write.editedEvent;
-  if (replaced === undefined) return withContent(it, undefined);
   const { services } = it.sender;
+  if (replaced === undefined && !takeSample(services, it.topic)) return withContent(it, undefined);
   const converted = convertedIn(services, it.topic, validated, it.write.removed !== undefined);
   return andThen(whyConvertedTwice(services, it.topic, converted, replaced), it, withContent);
 }

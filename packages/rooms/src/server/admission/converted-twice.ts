@@ -2,32 +2,19 @@
  * Readers get a schema's output, and writers give its input. If the schema converts cents to euros, a write that returns
  * the euros which were read would be converted again. Such a write is refused, because it could also mean cents.
  */
-import { isPlainObject } from '@odradek/client/same-value';
 import { versionOf, type Valued } from '@odradek/client/versions';
 import type { AnyTopic } from '../../app/rules.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
+import { warnOfSecondConversion } from './conversion-warning.ts';
+import { convertedBetween, nameOfField, type Converted } from './converted-values.ts';
 import { decoded, parsedForSchema, presentValue, type Decoded } from './decode.ts';
 import type { Validated } from './gate.ts';
 import { fieldOf } from './hidden-fields.ts';
 import { isJson, refused } from './validate-form.ts';
 
-const PATH_LENGTH_MAX = 200;
-
-/** Null stands for each item of a list, because a write may move items. */
-type Path = readonly (string | null)[];
-
-/** A written number, text or boolean that the schema turns into another of its type. */
-export interface Converted {
-  readonly path: Path;
-  readonly value: unknown;
-}
-
-const hasParts = (value: unknown): value is Record<string, unknown> =>
-  Array.isArray(value) || isPlainObject(value);
-
-/** Most writes have none, because a writer stores the schema's output if a second run leaves that as it is. */
+/** Most writes have none, because a writer stores the schema's output if a second run leaves that as it is. It also warns of the others. */
 export function convertedIn(
   services: Services,
   topic: AnyTopic,
@@ -35,26 +22,13 @@ export function convertedIn(
   isUpdate = false,
 ): Converted[] {
   if (topic.value.schema === undefined || !isJson(topic) || content.value === null) return [];
-  const found: Converted[] = [];
-  collect(sent ?? storedInput(services, topic, content), seen, [], found);
+  const input = sent ?? storedInput(services, topic, content);
+  const found = convertedBetween(input, seen);
   // A field that an update names itself is always input, as in a mutation.
-  return isUpdate ? found.filter(({ path }) => path.length > 1) : found;
-}
-
-/** `path` is a stack, so that a value without conversions costs no copy of it. */
-function collect(
-  input: unknown,
-  output: unknown,
-  path: (string | null)[],
-  found: Converted[],
-): void {
-  if (input === output || input === undefined || typeof input !== typeof output) return;
-  if (!hasParts(input)) return void found.push({ path: [...path], value: input });
-  for (const name in input) {
-    path.push(Array.isArray(input) ? null : name);
-    collect(input[name], fieldOf(output, name), path, found);
-    path.pop();
-  }
+  if (isUpdate) return found.filter(({ path }) => path.length > 1);
+  if (found.length > 0)
+    warnOfSecondConversion(services, topic, { bytes: content.value, input, output: seen }, found);
+  return found;
 }
 
 /** Undefined unless the record is JSON that this server can read. */
@@ -80,10 +54,9 @@ export function whyConvertedTwice(
     const [isRead, isStored] = [finderIn(read.value), finderIn(input)];
     const twice = converted.find((it) => isRead(it) && !isStored(it));
     if (twice === undefined) return undefined;
-    const field = twice.path.map((name) => name ?? '[]').join('.') || 'the value';
     return refused(
       'SchemaMismatch',
-      `${field.slice(0, PATH_LENGTH_MAX)} is written as it was read, and the schema would convert it again: write the schema's input, or change single fields with \`update\``,
+      `${nameOfField(twice)} is written as it was read, and the schema would convert it again: write the schema's input, or change single fields with \`update\``,
     );
   });
 }
