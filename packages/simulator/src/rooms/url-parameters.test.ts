@@ -10,9 +10,11 @@ const ROOM = 'team/1';
 const LONG = 'f'.repeat(20);
 
 /** A query with the value `other` leads to a second app, and one with `silent` to no server. */
-async function start() {
+async function start(isOtherNew = false) {
   const { world } = await startTestWorld({ servers: 1 });
-  const other = (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world;
+  const startOther = async () =>
+    (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world;
+  let other = isOtherNew ? world : await startOther();
   const page = new ClientPage(world, 'ann');
   const { process, cluster } = startClient(world.environment, 'tab', 'tab');
   const refused: RefusedWrite[] = [];
@@ -28,12 +30,18 @@ async function start() {
   page.front().onRefused((write) => refused.push(write));
 
   /** Opens a tab. Its writes have the query as their value. */
-  async function open(query: string) {
+  async function open(query: string, hasOtherTab = false) {
     const address = `bus?${query}`;
     let unconfirmed: MadeAt | undefined = madeAtOf(address);
     const dial = () => dialAt(address);
     const onConfirmed = () => (unconfirmed = undefined);
-    const claim = { address, clock: cluster.host.clock, dial, onConfirmed };
+    const claim = {
+      address,
+      clock: cluster.host.clock,
+      dial,
+      onConfirmed,
+      isShared: async () => hasOtherTab,
+    };
     const reason = await world.result(claimStorage(page.storage, claim));
     const room = page
       .front({ madeAt: (isDoubted) => (isDoubted ? madeAtOf(address) : unconfirmed) })
@@ -55,6 +63,10 @@ async function start() {
     refused,
     network,
     open,
+    async createOther() {
+      await world.wait(5000);
+      other = await startOther();
+    },
     async writeOffline(...queries: string[]) {
       if (page.session) page.crash();
       network.isUp = false;
@@ -237,4 +249,31 @@ it('shows no stored data at a changed parameter that is likely to choose the app
   expect(await reasonOffline('tenantId=b&v=1')).toContain('is not known to be the same');
   await visit('tenantId=b&v=1');
   expect(await reasonOffline('tenantId=c&v=1')).toBeUndefined();
+});
+
+it('sends no write to a new app that another token leads to', async () => {
+  const { visit, writeOffline, createOther, outcome } = await start(true);
+  await visit('token=1');
+  await writeOffline('token=1');
+  await createOther();
+  await visit('token=other');
+  expect(await outcome()).toEqual({ sent: [], refused: ['token=1'] });
+});
+
+it('shares no session with a tab whose token leads to another app', async () => {
+  const { visit, open } = await start();
+  await visit('token=1');
+  expect((await open('token=2', true)).reason).toBeUndefined();
+  expect((await open('token=other', true)).reason).toContain('is not known to be the same');
+});
+
+it('takes no write offline at a new token, once a token has led to another app', async () => {
+  const { network, visit, open } = await start();
+  await visit('token=other');
+  await visit('token=1');
+  network.isUp = false;
+  expect((await open('token=1')).reason).toBeUndefined();
+  expect((await open('token=other')).reason).toContain('is not known to be the same');
+  network.isUp = true;
+  expect((await open('token=2')).reason).toBeUndefined();
 });

@@ -30,7 +30,7 @@ import { KEPT_MS } from './recovery.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
-import { isIrrelevant, storedFormOf, union } from './url-parameters.ts';
+import { hasOtherToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
@@ -138,7 +138,27 @@ export async function claimStorage(
       if (isConfirmed) claim.onConfirmed?.();
       return undefined;
     });
-  return (await add()) && add(await askForApp(claim), !(await claim.isShared?.()));
+  if (await add()) return add(await askForApp(claim), !(await claim.isShared?.()));
+  return whyNotForToken(storage, claim);
+}
+
+/**
+ * A new token seldom leads to another app, and the session finds that out when it connects. So the server is asked first only
+ * if the client would use another one's session, or if a token has led to another app before.
+ */
+async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<string | undefined> {
+  // An address without any token needs no further read.
+  if (!hasOtherToken({ parameters: [] }, claim.address)) return undefined;
+  const app = await storage.transact('read', readApp);
+  if (!app.id || !hasOtherToken(app, claim.address)) return undefined;
+  const isShared = await claim.isShared?.();
+  if (!isShared && !app.isTokenStrict) return undefined;
+  const id = await askForApp(claim);
+  if (id === app.id || (id ? !isShared : !app.isTokenStrict)) return undefined;
+  await storage.transact('relaxed', async (transaction) =>
+    transaction.put(APP, 0, { ...(await readApp(transaction)), isTokenStrict: true }),
+  );
+  return reasonOf(app, storedFormOf(claim.address));
 }
 
 /** Undefined if the server cannot be reached, or does not tell. */
@@ -215,6 +235,8 @@ export async function admitApp(
     known.varying,
     isProof && known.parameters ? changedNames(known.parameters, address) : [],
   );
+  // The token may have chosen the other app, which then has not replaced the storage's.
+  const isByToken = isOther && !!address && hasOtherToken(known, address);
   // A page of an earlier version has borrowed the storage, and nothing tells its writes from the others.
   const isMixed = known.doubted?.some((name) => known.isQueryStrict || !varying.includes(name));
   // The address that has lent the storage has never been confirmed, and may lead to another app.
@@ -238,10 +260,10 @@ export async function admitApp(
     if (isBack) await outbox.reviveAccepted();
     await outbox.refusePending(OTHER_APP);
     await outbox.forgetAccepted();
-  } else if (isMixed) await outbox.refusePending(OTHER_APP);
+  } else if (isMixed || isByToken) await outbox.refusePending(OTHER_APP);
   else if (takesOver) await outbox.forgetAccepted();
   const noting = storage.transact('relaxed', async (transaction, head) => {
-    const { addresses, parameters, isQueryStrict } = await readApp(transaction);
+    const { addresses, parameters, isQueryStrict, isTokenStrict } = await readApp(transaction);
     const aside = isBack && ((await transaction.get(FORMER_APP, 1)) as KeptWrite[] | undefined);
     const onKept = aside && (await outbox.keep(transaction, aside));
     if (isOlder || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
@@ -259,6 +281,7 @@ export async function admitApp(
       parameters: address ? parametersOf(address) : parameters,
       varying,
       isQueryStrict: isQueryStrict && !isOther,
+      isTokenStrict: isTokenStrict || (isByToken && isOlder),
     });
     return onKept;
   });

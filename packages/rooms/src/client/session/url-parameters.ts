@@ -3,7 +3,7 @@ import { toggleRow } from '../../records/digest.ts';
 import type { MadeAt, StoredApp } from '../storage/format.ts';
 
 const NAMES_MAX = 32;
-/** A login changes these, so they are no part of an address. */
+/** A login changes these, so they are no part of an address. `hasOtherToken` covers one that chooses the app. */
 const TOKEN = /(token|auth|jwt|ticket)=[^&]*/gi;
 /** Only a parameter that is short, and is not named like a secret, is ever stored as it is. */
 const PLAIN = /^(?![^=]*(token|auth|jwt|ticket|key|secret|pass|pw|sig|session))[^=]*=.{0,15}$/i;
@@ -49,6 +49,12 @@ export function changedNames(parameters: readonly string[], address: string): st
     .filter((it) => !isToken(it) && parameters.includes(it) !== present.includes(it))
     .map(nameOf);
 }
+
+/** Whether the address has another token than the one with which the storage's app was last reached. */
+export const hasOtherToken = (
+  { parameters }: Pick<StoredApp, 'parameters'>,
+  address: string,
+): boolean => parametersOf(address).some((it) => isToken(it) && parameters?.includes(it) === false);
 
 /** Whether a page at this address may show the storage's data before a server has confirmed that it is the same app. */
 export function mayBorrow(app: StoredApp, address: string): boolean {

@@ -76,6 +76,8 @@ export interface StoredApp {
   readonly doubted?: readonly string[];
   /** Another query at the same path has led to another app, so no address may borrow the storage any more. */
   readonly isQueryStrict?: boolean | undefined;
+  /** Another token has led to another app, so a new one needs the answer of a server. */
+  readonly isTokenStrict?: boolean | undefined;
 }
 
 /** An app that a new one has replaced at its address. It may still be restored from a backup. */
