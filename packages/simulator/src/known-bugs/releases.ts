@@ -94,8 +94,8 @@ const BUGS: readonly RoomEdit[] = [
     replace: "if (!PLANTED && 'after' in message &&",
     also: {
       file: `${ROOMS}/client/session/erasure-check.ts`,
-      find: 'if (after === undefined) return;',
-      replace: 'if (PLANTED || after === undefined) return;',
+      find: 'if (after) check(after);',
+      replace: 'if (!PLANTED && after) check(after);',
     },
   },
   {
