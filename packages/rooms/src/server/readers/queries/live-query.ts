@@ -3,7 +3,6 @@
  * The view comes from query-viewer.ts, and the turns in the store from answer-tools.ts.
  */
 import type { JoinedRoom } from '../../../operator/user-report.ts';
-import type { Selection } from '../../../queries/selection.ts';
 import { joinName } from '../../../queries/tables.ts';
 import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
@@ -22,18 +21,17 @@ import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import { positionOf } from './made-records.ts';
+import { askAgainSoon, mayLackNewerRow } from './newer-rows.ts';
 import { PageCopy, type CopyOwner } from './page-copy.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import { Persistence } from './persistence.ts';
 import { QueryHoldings } from './query-holdings.ts';
 import { indexesOf, type Query } from './query-names.ts';
+import { savedFormOf, usageOf } from './query-reports.ts';
 import { QuerySender, type ResetCause } from './query-sender.ts';
 import type { QueryState } from './query-state.ts';
 import { QueryViewer, type ViewerOwner } from './query-viewer.ts';
 import type { RangeListener, RoomQueries } from './room-queries.ts';
-
-/** After a rollback, a bridge rewrites all newer rows, and each of them must not cost a scan. */
-const ASK_AGAIN_MS = 5000;
 
 interface Start extends QueryWishes {
   readonly after?: Position | undefined;
@@ -143,31 +141,13 @@ export class LiveQuery
   }
 
   usage(): QueryUsage | undefined {
-    const { selection, isViewed } = this.#query;
-    if (selection === undefined) return undefined;
-    return {
-      topic: this.parts.partition.client.topic,
-      selection,
-      rowsScanned: this.#tools.rowsScanned,
-      rowsReturned: this.#sender.rowsSent,
-      isViewed,
-      isLive: this.#sender.isLive,
-      isWasteful: this.#answer.isWasteful ?? false,
-    };
+    return usageOf(this.parts, this.#query, this.#sender, this.#answer, this.#tools.rowsScanned);
   }
 
   override save(): SavedRequest | undefined {
     if (!this.isAtRest || !this.#page?.isIdle || this.#persistence.isOn) return undefined;
     if (this.#willAskAgain) return undefined;
-    const { told, wishes, stamp, timeShift, lacksNewerRows } = this.#sender;
-    const shift = timeShift?.stamp;
-    const answer = {
-      ...this.#answer.save(),
-      told,
-      ...(lacksNewerRows && { lacksNewerRows }),
-      ...(this.#query.isViewed && { stamp, shift }),
-    };
-    return { ...this.place, type: 'query', name: this.#query.name, wishes, answer };
+    return { ...this.place, ...savedFormOf(this.#query, this.#sender, this.#answer) };
   }
 
   override end(): void {
@@ -257,12 +237,8 @@ export class LiveQuery
   }
 
   onNewerRow(table: string): void {
-    const { selection, isViewed } = this.#query;
-    if (selection === undefined || this.#sender.lacksNewerRows) return;
-    const needsValues = (it: Selection): boolean =>
-      isViewed || it.fields.length > 0 || (it.filter ?? it.grouping) !== undefined;
-    const isRead = indexesOf(selection).some((it) => it.table === table && needsValues(it));
-    if (!isRead && !this.#holdings.hearsOfParents) return;
+    if (this.#sender.lacksNewerRows) return;
+    if (!mayLackNewerRow(this.#query, table, this.#holdings.hearsOfParents)) return;
     this.#sender.onNewerRow();
     this.move();
   }
@@ -272,21 +248,12 @@ export class LiveQuery
     const { lacksNewerRows, wishes } = this.#sender;
     if (!lacksNewerRows || wishes.changes === false || this.#willAskAgain) return;
     this.#willAskAgain = true;
-    const { id, membership } = this.parts;
-    const askAgain = (): void => {
-      if (this.#state.phase === 'ended') return;
-      this.#copy.beforeFailure();
-      const reason = 'the rows of a newer version have changed';
-      membership.page.output.send({
-        type: 'failed',
-        id,
-        errorName: 'Unavailable',
-        reason,
-        isMoved: true,
-      });
-      this.end();
-    };
-    membership.page.changes.pause(ASK_AGAIN_MS).then(askAgain, () => {});
+    askAgainSoon(
+      this.parts,
+      this.#copy,
+      () => this.#state.phase === 'ended',
+      () => this.end(),
+    );
   }
 
   stayBehind(): void {
