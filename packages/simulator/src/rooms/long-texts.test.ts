@@ -1,5 +1,13 @@
 /** Tests queries over texts that differ only after a long beginning. */
-import { count, defineApp, mutation, query, topic, totals } from '@odradek/rooms/strict';
+import {
+  count,
+  defineApp,
+  mutation,
+  preloadedQuery,
+  query,
+  topic,
+  totals,
+} from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { startBoard } from '../testing/test-board.ts';
@@ -21,11 +29,11 @@ const after = mutation('after', {
 const keysOf = (rows: readonly { key: string | null }[]): string =>
   rows.map(({ key }) => key).join();
 
-async function start(keys: string, length: number, limits: object = {}) {
+async function start(keys: string, length: number, limits: object = {}, view = {}) {
   const app = defineApp({
     topics: { links },
     authenticate: (_, { token }) => ({ id: token! }),
-    rooms: { team: { read: () => true, write: { links: () => true }, mutations: [after] } },
+    rooms: { team: { read: () => true, write: { links: () => true }, mutations: [after], view } },
     limits,
   });
   const world = await startBoard(app);
@@ -140,5 +148,26 @@ it('huge texts do not use up the memory of those who list them', async () => {
     await put(key, end);
     await world.until(() => shown() === keys);
   }
+  expect(page.errors).toEqual([]);
+});
+
+it('a preloaded list under a view goes on behind a huge text', async () => {
+  const view = { links: () => ({ except: ['note'] }) };
+  const { world, server, page, room } = await start('', 0, {}, view);
+  for (const key of 'dbeac') {
+    const value = { url: urlOf(key, 60_000), note: key };
+    await world.result(server.publish(links, { key, value }));
+  }
+  const asked = { index: 'byNote', limit: 3 } as const;
+  const preloaded = await world.result(
+    server.preload(links, { user: { id: 'ann' }, query: asked }),
+  );
+  const store = preloadedQuery(room, links, preloaded, asked);
+  const shown = watched(store);
+  expect([keysOf(shown().rows), shown().hasMore]).toEqual(['a,b,c', true]);
+  await world.wait(2000);
+  expect([keysOf(shown().rows), shown().isComplete]).toEqual(['a,b,c', true]);
+  store.loadMore();
+  await world.until(() => keysOf(shown().rows) === 'a,b,c,d,e' && !shown().hasMore);
   expect(page.errors).toEqual([]);
 });
