@@ -1,10 +1,21 @@
 /** Tests queries over texts that differ only after a long beginning. */
-import { count, defineApp, mutation, query, topic, totals } from '@odradek/rooms/strict';
+import {
+  count,
+  defineApp,
+  mutation,
+  preloadedQuery,
+  query,
+  topic,
+  totals,
+} from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { startBoard } from '../testing/test-board.ts';
 
-const links = topic<{ url: string }>('links', { keep: 'latest', indexes: { byUrl: ['url'] } });
+const links = topic<{ url: string; note?: string }>('links', {
+  keep: 'latest',
+  indexes: { byUrl: ['url'], byNote: ['url', 'note'] },
+});
 const index = 'byUrl';
 const urlOf = (end: string, length = 300): string => 'x y'.repeat(length / 3) + end;
 const after = mutation('after', {
@@ -18,11 +29,11 @@ const after = mutation('after', {
 const keysOf = (rows: readonly { key: string | null }[]): string =>
   rows.map(({ key }) => key).join();
 
-async function start(keys: string, length: number, limits: object = {}) {
+async function start(keys: string, length: number, limits: object = {}, view = {}) {
   const app = defineApp({
     topics: { links },
     authenticate: (_, { token }) => ({ id: token! }),
-    rooms: { team: { read: () => true, write: { links: () => true }, mutations: [after] } },
+    rooms: { team: { read: () => true, write: { links: () => true }, mutations: [after], view } },
     limits,
   });
   const world = await startBoard(app);
@@ -73,7 +84,7 @@ it('pages, mutations and server code sort long texts, also live and offline', as
   expect(page.errors).toEqual([]);
 });
 
-it('finds and counts texts that are too long for the name of a query', async () => {
+it('finds and counts huge texts by their hashes', async () => {
   const { world, put, page, room, list } = await start('abc', 90_000);
   const [a, b] = [urlOf('a', 90_000), urlOf('b', 90_000)];
   const all = await list({});
@@ -85,7 +96,42 @@ it('finds and counts texts that are too long for the name of a query', async () 
   await put('c', 'b');
   await world.until(() => counted().count === 2 && one() === 'b,c' && all() === 'a,b,c');
   expect(two().split(',').sort()).toEqual(['a', 'b', 'c']);
-  expect(() => query(room, links, { index, where: { url: { gt: a } } })).toThrow(RangeError);
+  expect(page.errors).toEqual([]);
+});
+
+it('compares with huge bounds, and with several huge values', async () => {
+  const { world, server, page, room, list } = await start('abcd', 30_000);
+  const [a, b, c] = [...'abc'].map((end) => urlOf(end, 30_000)) as [string, string, string];
+  const url = { gt: a, lte: c };
+  expect((await list({ where: { url } }))()).toBe('b,c');
+  expect((await list({ start: { key: 'c', value: { url: c } } }))()).toBe('c,d');
+  const counted = watched(count(room, links, { index, where: { url } }));
+  await world.until(() => counted().count === 2);
+  const many = [...'bde'].map((end) => urlOf(end, 30_000));
+  expect((await list({ where: { url: { in: [...many, 'short'] } } }))()).toBe('b,d');
+  expect((await list({ filter: { url: { in: many } } }))()).toBe('b,d');
+
+  for (const key of 'zxyw')
+    await world.result(server.publish(links, { key, value: { url: b, note: urlOf(key) } }));
+  const where = { url: b, note: { gte: urlOf('x') } };
+  expect((await list({ index: 'byNote', where, order: 'desc' }))()).toBe('z,y,x');
+  expect(page.errors).toEqual([]);
+});
+
+it('many lists of huge texts cost little memory, also while they are read', async () => {
+  const limits = {
+    user: { memoryBytes: 500_000, scannedRowsPerSecond: 1e6 },
+    connection: { scannedRowsPerSecond: 1e6 },
+  };
+  const { world, page, room } = await start('hdgbeafc', 60_000, limits);
+  const lists = Array.from({ length: 12 }, (_, at) => {
+    const where = { url: { gte: 'a'.repeat(at) } };
+    return watched(query(room, links, { index, where, limit: 6, order: at % 2 ? 'desc' : 'asc' }));
+  });
+  await world.until(() => lists.every((it) => it().isReady));
+  expect(lists.map((it) => [keysOf(it().rows), it().isComplete, it().hasMore])).toEqual(
+    lists.map((_, at) => [at % 2 ? 'h,g,f,e,d,c' : 'a,b,c,d,e,f', true, true]),
+  );
   expect(page.errors).toEqual([]);
 });
 
@@ -102,5 +148,26 @@ it('huge texts do not use up the memory of those who list them', async () => {
     await put(key, end);
     await world.until(() => shown() === keys);
   }
+  expect(page.errors).toEqual([]);
+});
+
+it('a preloaded list under a view goes on behind a huge text', async () => {
+  const view = { links: () => ({ except: ['note'] }) };
+  const { world, server, page, room } = await start('', 0, {}, view);
+  for (const key of 'dbeac') {
+    const value = { url: urlOf(key, 60_000), note: key };
+    await world.result(server.publish(links, { key, value }));
+  }
+  const asked = { index: 'byNote', limit: 3 } as const;
+  const preloaded = await world.result(
+    server.preload(links, { user: { id: 'ann' }, query: asked }),
+  );
+  const store = preloadedQuery(room, links, preloaded, asked);
+  const shown = watched(store);
+  expect([keysOf(shown().rows), shown().hasMore]).toEqual(['a,b,c', true]);
+  await world.wait(2000);
+  expect([keysOf(shown().rows), shown().isComplete]).toEqual(['a,b,c', true]);
+  store.loadMore();
+  await world.until(() => keysOf(shown().rows) === 'a,b,c,d,e' && !shown().hasMore);
   expect(page.errors).toEqual([]);
 });
