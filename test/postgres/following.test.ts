@@ -9,7 +9,7 @@ import { defineApp, mutation, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
-import { postgres, type Postgres } from '../../packages/node/src/entries/postgres.ts';
+import { postgres, type Bridge, type Postgres } from '../../packages/node/src/entries/postgres.ts';
 import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
 import { blocksOf } from '../readme/blocks.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -87,6 +87,7 @@ async function start() {
       broker,
       logged,
       bridge: through.bridge({ bridgePort: () => ({ ...port, clock }) }),
+      skip: (ms: number): void => void (skippedMs += ms),
       /** Resolves when the bridge has caught up, for which it waits for no claim. */
       async skipWaits(): Promise<void> {
         const timer = setInterval(() => (skippedMs += UNCLAIMED_MS), 100);
@@ -561,6 +562,92 @@ it('takes the options of a later server of the same log, and the audience of a m
   await later.stop();
   await pool.query(await db.sql.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" }));
   expect([await earlier.rows(), await earlier.rows('team/2')]).toEqual([OPEN, OPEN]);
+});
+
+/** Lets the time of a site pass until a fact holds. Each `caughtUp` makes its bridge look at the claims. */
+async function passTime(
+  site: { skip(ms: number): void; bridge: Bridge },
+  isDone: () => Promise<boolean>,
+): Promise<void> {
+  await until(async () => {
+    site.skip(5000);
+    await site.bridge.caughtUp();
+    return isDone();
+  });
+}
+
+const problemsOf = async (bridge: Bridge): Promise<string> =>
+  (await bridge.status()).tables.map(({ problem }) => problem ?? '').join('');
+
+it('returns to its own options after an aborted deploy, but not while the new server runs', async () => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const old = await serve();
+  const ofNew = elsewhere();
+  const value = "jsonb_build_object('status', status, 'price', price)";
+  await ofNew.syncTable('orders', { ...ALL, value });
+  const priceOf = async () => (await old.broker.room('team/1').get(orders, '1'))!.value!.price;
+  await using later = ofNew.bridge(old.broker);
+  for (let seconds = 0; seconds < 90; seconds += 5) {
+    await later.caughtUp();
+    old.skip(5000);
+    await old.bridge.caughtUp();
+    expect([await priceOf(), await problemsOf(old.bridge)]).toEqual([100, '']);
+  }
+  await later.stop();
+  await passTime(old, async () => (await problemsOf(old.bridge)).includes('aborted deploy'));
+  await until(() => old.logged.join().includes('a table cannot be followed'));
+  expect(await priceOf()).toBe(100);
+  await passTime(old, async () => (await priceOf()) === undefined);
+  expect(await problemsOf(old.bridge)).toBe('');
+
+  // The new server has only been cut off, and makes no further call.
+  await using resumed = ofNew.bridge(old.broker);
+  await resumed.caughtUp();
+  await old.bridge.caughtUp();
+  expect(await priceOf()).toBe(100);
+});
+
+it('rewrites the rows of a later version after an aborted deploy, and names those that it cannot', async () => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const old = await serve();
+  const ofNew = elsewhere();
+  const second = topic('orders', { keep: 'latest', version: 2, migrate: { 2: (it) => it } });
+  const renamed = { ...ALL, topic: second, value: "jsonb_build_object('state', status)" };
+  await ofNew.syncTable('orders', renamed);
+  await ofNew.syncTable('orders', { ...renamed, name: 'added', room: "'team/2'" });
+  const port = old.broker.bridgePort();
+  const app = defineApp({
+    topics: [second, news],
+    authenticate: () => undefined,
+    rooms: { ':id': { read: () => true } },
+  });
+  await using later = ofNew.bridge({ bridgePort: () => ({ ...port, app }) });
+  await later.caughtUp();
+  await later.stop();
+  await passTime(old, async () => (await problemsOf(old.bridge)).includes('aborted deploy'));
+  await passTime(old, async () => !(await problemsOf(old.bridge)).includes('aborted deploy'));
+  expect(await old.rows()).toEqual(OPEN);
+  expect(await problemsOf(old.bridge)).toContain('version 2, which no running server has');
+});
+
+it.each([
+  ['has hidden a column', OPEN],
+  ['has ended the audience', {}],
+])('does not take back an aborted deploy that %s, and says so', async (_, rows) => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', WITH_PRICE);
+  const old = await serve();
+  const ofNew = elsewhere();
+  await (rows === OPEN ? ofNew.syncTable('orders', ALL) : ofNew.unsyncTable('orders', ALL));
+  await using later = ofNew.bridge(old.broker);
+  await later.caughtUp();
+  await later.stop();
+  let seconds = 0;
+  await passTime(old, async () => (seconds += 5) > 90);
+  expect(await old.rows()).toEqual(rows);
+  expect(await problemsOf(old.bridge)).toContain('restart a server');
 });
 
 const run = (program: string, ...args: string[]): Promise<unknown> =>

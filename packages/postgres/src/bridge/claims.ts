@@ -35,6 +35,8 @@ export interface Claims {
   readonly topics: Readonly<Record<string, Declaration>>;
   /** Earlier versions lack this. */
   readonly accepted?: Readonly<Record<string, Accepted>>;
+  /** By topic: when each open question of roll-call.ts was asked. */
+  readonly questions?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
 export interface OtherLog extends Claims {

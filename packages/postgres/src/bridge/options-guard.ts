@@ -6,10 +6,10 @@
  * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation.
  *
  * So that two apps do not take turns for ever, each log publishes what it wants (claims.ts). Among the servers of one log
- * the latest declaration holds, as a deploy needs it. Among logs the senior one wins.
+ * the latest declaration holds, as a deploy needs it, while a server wants it (roll-call.ts). Among logs the senior one wins.
  */
 import type { Clock, Logger } from '@odradek/ports';
-import type { SourceLog } from '@odradek/rooms/bridges';
+import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
@@ -23,6 +23,7 @@ import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
 import { entryOf, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
+import { RollCall } from './roll-call.ts';
 
 const RETRY_MS = 30_000;
 /** A senior log has judged a change after this time. */
@@ -57,6 +58,7 @@ const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
   stored.filter((it) => it.topic === topic);
 
 export class OptionsGuard {
+  readonly rollCall: RollCall;
   readonly #declarations: Declarations;
   readonly #logger: Logger;
   readonly #disputes = new Map<string, Dispute>();
@@ -66,9 +68,10 @@ export class OptionsGuard {
   #log: SourceLog | undefined;
   #lastSettling: Promise<unknown> = Promise.resolve();
 
-  constructor(declarations: Declarations, logger: Logger) {
+  constructor(declarations: Declarations, port: BridgePort) {
+    this.rollCall = new RollCall(declarations, port);
     this.#declarations = declarations;
-    this.#logger = logger;
+    this.#logger = port.logger;
   }
 
   /** Whether the rooms may get the rows of tables that were read together with `stored`. */
@@ -99,7 +102,7 @@ export class OptionsGuard {
   settle(cursors: OwnCursors): Promise<void> {
     const settling = this.#lastSettling.then(async () => {
       // After a change, all is surveyed anew. What is left after these passes waits for the next call.
-      for (let pass = 0; pass < 4; pass++) if (await this.#settle(cursors)) return;
+      for (let pass = 0; pass < 6; pass++) if (await this.#settle(cursors)) return;
     });
     this.#lastSettling = settling.catch(() => {});
     return settling;
@@ -125,6 +128,11 @@ export class OptionsGuard {
     if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
 
     const claims = this.#claimsWithDeclarations(survey, topics);
+    const afterRollCall = claims === survey.own && this.rollCall.hold(claims, survey, topics);
+    if (afterRollCall) {
+      await publish(cursors, survey.own, afterRollCall);
+      return false;
+    }
     const takenBack = this.#takenBack(survey, topics, claims.sinceMs);
     const open = topics.filter((topic) => takenBack.has(topic) || !this.#isSettled(survey, topic));
     for (const topic of topics) if (!open.includes(topic)) this.#disputes.delete(topic);

@@ -59,7 +59,8 @@ function checkOptions({ guard }: Cursors, topics: readonly string[]): void {
 }
 
 async function checkTables(cursors: Cursors, topics: readonly string[]): Promise<void> {
-  for (const { table, topic, problem } of (await statusOf(cursors)).tables)
+  // Options that no server wants do not keep the rooms from following their tables.
+  for (const { table, topic, problem } of (await statusOf(cursors, [])).tables)
     if (problem !== null && topics.includes(splitName(topic)[0]))
       throw new Error(`${table} cannot be followed: ${problem}`);
 }
@@ -69,7 +70,7 @@ export async function reconcile(
   { topic, dryRun, onProgress }: ReconcileOptions,
 ): Promise<Reconciliation[]> {
   const { cursors } = request;
-  const targets = (await statusOf(cursors)).tables.map((it) => it.topic);
+  const targets = (await statusOf(cursors, [])).tables.map((it) => it.topic);
   const followed = new Set(targets.map((it) => splitName(it)[0]));
   const name = typeof topic === 'object' ? topic.name : topic;
   if (name !== undefined && !followed.has(name) && !targets.includes(name))

@@ -9,11 +9,29 @@ import { isDue, storedDueTimes, type Cursor, type Cursors, type Polled } from '.
 import type { Tallies } from './delivery.ts';
 import { lagSecondsOf } from './due-times.ts';
 import { emptyReport } from './progress.ts';
+import type { Unwanted } from './roll-call.ts';
 
 /** An older status means that the database does not answer, which counts as lag. */
 const FRESH_MS = 5000;
 
-export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
+/** An audience that an aborted deploy has ended is listed, too. */
+function withUnwanted(
+  tables: BridgeStatus['tables'],
+  unwanted: readonly Unwanted[],
+): BridgeStatus['tables'] {
+  const all = [...tables];
+  for (const { table_name: table, topic, name, problem } of unwanted) {
+    const at = all.findIndex((it) => it.table === table && it.topic === topic && it.name === name);
+    if (at < 0) all.push({ table, topic, name, problem });
+    else all[at] = { table, topic, name, problem: all[at]!.problem ?? problem };
+  }
+  return all;
+}
+
+export async function statusOf(
+  cursors: Cursors,
+  unwanted: readonly Unwanted[] = cursors.guard.rollCall.unwanted,
+): Promise<BridgeStatus> {
   const [status, polled, nowMs] = await cursors.sql.run<[BridgeStatus, Polled, number]>(
     bookkeeping(
       `select odradek.status(${cursors.args}) as answer`,
@@ -21,7 +39,7 @@ export async function statusOf(cursors: Cursors): Promise<BridgeStatus> {
       `select ${NOW_MS}::text as answer`,
     ),
   );
-  const tables = status.tables.map((it) => ({
+  const tables = withUnwanted(status.tables, unwanted).map((it) => ({
     ...it,
     problem: it.problem ?? cursors.guard.problemOf(it.topic) ?? null,
     topic: joinName(it.topic, tableOfKey(it.name)),

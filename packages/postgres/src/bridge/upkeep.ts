@@ -37,7 +37,8 @@ export class Upkeep {
     const { sql, port, guard } = cursors;
     const snapshot = await sql.snapshot();
     const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
-    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !guard.hasDisputes)
+    const isGuardBusy = guard.hasDisputes || guard.rollCall.isOpen;
+    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !isGuardBusy)
       return this.#metrics.update(this.#calm.status);
     const status = await statusOf(cursors);
     this.#metrics.update(status);
@@ -49,7 +50,8 @@ export class Upkeep {
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
     const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
-    this.#calm = isSettled && !isLimitDue && !isBehind ? { snapshot, status } : undefined;
+    this.#calm =
+      isSettled && !isLimitDue && !isBehind && !isGuardBusy ? { snapshot, status } : undefined;
   }
 
   /** Resolves with whether there is more to do. */

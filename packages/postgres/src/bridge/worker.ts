@@ -53,7 +53,7 @@ export class Worker {
     this.#changes = changes;
     this.#pollMs = pollMs;
     this.#app = appStateOf(pool);
-    const guard = new OptionsGuard(this.#app.declarations, port.logger);
+    const guard = new OptionsGuard(this.#app.declarations, port);
     this.#memory = { rulesRead, guard };
     this.#app.addServer(port);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;

@@ -32,6 +32,8 @@ export interface Declaration {
   readonly synced: readonly Definition[];
   /** From `unsyncTable`. */
   readonly ended: readonly EndedAudience[];
+  /** The later declaration that this one has replaced, because no server wanted that any more (bridge/roll-call.ts). */
+  readonly abandoned?: Declaration;
 }
 
 /** What has to change in the database for it to have the wanted audiences. */
@@ -100,6 +102,8 @@ export interface Said {
 
 export class Declarations {
   readonly #byTopic = new Map<string, Declaration>();
+  /** Only what the calls of this process have said, without what it has taken over from later servers. */
+  readonly #ownByTopic = new Map<string, Declaration>();
   #runningCalls = 0;
 
   get topics(): string[] {
@@ -115,12 +119,17 @@ export class Declarations {
     return this.#byTopic.get(topic);
   }
 
+  ownOf(topic: string): Declaration | undefined {
+    return this.#ownByTopic.get(topic);
+  }
+
   set(topic: string, declaration: Declaration): void {
     this.#byTopic.set(topic, declaration);
   }
 
   clear(): void {
     this.#byTopic.clear();
+    this.#ownByTopic.clear();
   }
 
   async during<T>(call: () => Promise<T>): Promise<T> {
@@ -132,20 +141,27 @@ export class Declarations {
     }
   }
 
-  add(topic: string, { atMs, synced, ended, present }: Said): void {
-    const before = this.get(topic) ?? { synced: [], ended: [] };
-    const named = synced ? [synced, ...ended] : ended;
-    const isUnnamed = (it: AudienceKey): boolean => !isAmong(named, it);
-    // An audience takes the new name of its table when a call uses that name.
-    const isRenamed = (it: Definition): boolean =>
-      it.name === synced?.name && !isAmong(present, it);
-    this.set(topic, {
-      atMs,
-      synced: [
-        ...before.synced.filter((it) => isUnnamed(it) && !isRenamed(it)),
-        ...(synced ? [synced] : []),
-      ],
-      ended: [...before.ended.filter(isUnnamed), ...ended],
-    });
+  add(topic: string, said: Said): void {
+    for (const all of [this.#byTopic, this.#ownByTopic])
+      all.set(topic, withSaid(all.get(topic), said));
   }
+}
+
+function withSaid(
+  earlier: Declaration | undefined,
+  { atMs, synced, ended, present }: Said,
+): Declaration {
+  const before = earlier ?? { synced: [], ended: [] };
+  const named = synced ? [synced, ...ended] : ended;
+  const isUnnamed = (it: AudienceKey): boolean => !isAmong(named, it);
+  // An audience takes the new name of its table when a call uses that name.
+  const isRenamed = (it: Definition): boolean => it.name === synced?.name && !isAmong(present, it);
+  return {
+    atMs,
+    synced: [
+      ...before.synced.filter((it) => isUnnamed(it) && !isRenamed(it)),
+      ...(synced ? [synced] : []),
+    ],
+    ended: [...before.ended.filter(isUnnamed), ...ended],
+  };
 }

@@ -1,0 +1,210 @@
+/**
+ * Finds the options that no running server of a log wants any more, as after an aborted deploy.
+ *
+ * A server that disagrees with an audience puts a *question* into the log's claims, and any server that agrees removes it. So
+ * nothing is written while all agree. If the question stays, the server that has asked reports a problem. Later it returns
+ * to its own options, unless they may show more.
+ */
+import { joinName, tableOfKey, topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
+import type { AudienceKey } from '../tables/audience.ts';
+import { isAmong, isSameAudience, keyOf, showsSame, textOf } from '../tables/declarations.ts';
+import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
+import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
+import { mayShowMore } from './history.ts';
+
+/** A running bridge answers within two seconds. */
+const REPORT_MS = 10_000;
+/** This leaves time for a restart of the only new server. */
+const RETURN_MS = 60_000;
+/** A longer pause between two surveys counts as this much, because an outage may have kept the others from answering. */
+const PAUSE_MS_MAX = 5000;
+
+const ABANDONED =
+  'a later server has set other options, and no running server wants them, as after an aborted deploy';
+const WILL_RETURN = `${ABANDONED}: this server returns to its own within a minute`;
+const CANNOT_RETURN = `${ABANDONED}. Those of this server may show what the later ones hide, so it does not return to them: restart a server with the options that you want`;
+
+/** An audience whose options no running server has confirmed. */
+export interface Unwanted extends AudienceKey {
+  readonly problem: string;
+}
+
+/** What this server makes of one question. */
+interface Stance extends AudienceKey {
+  readonly question: string;
+  /** Undefined if it agrees. */
+  readonly problem: string | undefined;
+  /** Set if it disagrees, and may return to its own options. */
+  readonly mayReturn?: boolean;
+}
+
+interface Wait {
+  readonly stance: Stance;
+  /** Tells a question that has stayed from one that was answered and asked again. */
+  readonly askedAtMs: number;
+  readonly waitedMs: number;
+}
+
+const namedBy = ({ synced, ended }: Declaration): AudienceKey[] => [...synced, ...ended];
+
+const definitionIn = ({ synced }: Declaration, audience: AudienceKey): Definition | undefined =>
+  synced.find((it) => isSameAudience(it, audience));
+
+function agreeOn(audience: AudienceKey, one: Declaration, other: Declaration): boolean {
+  const [first, second] = [one, other].map((it) => definitionIn(it, audience));
+  return first && second ? showsSame(first, second) : first === second;
+}
+
+const namedByBoth = (one: Declaration, other: Declaration): AudienceKey[] =>
+  namedBy(one).filter((it) => isAmong(namedBy(other), it));
+
+/** The claim with the own calls for these audiences. It is later than the claim, but not than a call that is on its way. */
+function returning(claim: Declaration, own: Declaration, to: readonly AudienceKey[]): Declaration {
+  const merge = <T extends AudienceKey>(claimed: readonly T[], said: readonly T[]): T[] => [
+    ...claimed.filter((it) => !isAmong(to, it)),
+    ...said.filter((it) => isAmong(to, it)),
+  ];
+  const { abandoned = claim, atMs } = claim;
+  return {
+    atMs: atMs + 1,
+    synced: merge(claim.synced, own.synced),
+    ended: merge(claim.ended, own.ended),
+    abandoned,
+  };
+}
+
+/** Whether this server had only been silent when another one gave up its options. */
+function wasGivenUp(claim: Declaration, own: Declaration): boolean {
+  const { abandoned } = claim;
+  if (abandoned === undefined) return false;
+  const changed = namedByBoth(own, abandoned).filter((it) => !agreeOn(it, claim, abandoned));
+  return changed.length > 0 && changed.every((it) => agreeOn(it, own, abandoned));
+}
+
+export class RollCall {
+  readonly #declarations: Declarations;
+  readonly #port: Pick<BridgePort, 'app' | 'clock'>;
+  /** By question. */
+  #waits = new Map<string, Wait>();
+  #heldMs = 0;
+
+  constructor(declarations: Declarations, port: Pick<BridgePort, 'app' | 'clock'>) {
+    this.#declarations = declarations;
+    this.#port = port;
+  }
+
+  /** Whether it has to be held again although the database has not changed. */
+  get isOpen(): boolean {
+    return this.#waits.size > 0;
+  }
+
+  get unwanted(): Unwanted[] {
+    return [...this.#waits.values()]
+      .filter(({ waitedMs }) => waitedMs >= REPORT_MS)
+      .map(({ stance }) => ({ ...keyOf(stance), problem: stance.problem! }));
+  }
+
+  /** Asks, answers, and returns to the own options. The result is the claims to publish, or undefined if they stay. */
+  hold(claims: Claims, survey: Survey, topics: readonly string[]): Claims | undefined {
+    const nowMs = this.#port.clock.monotonicMs();
+    const pauseMs = Math.min(PAUSE_MS_MAX, nowMs - this.#heldMs);
+    const earlierWaits = this.#waits;
+    this.#heldMs = nowMs;
+    this.#waits = new Map();
+    let next = claims;
+    for (const topic of topics) {
+      const asked = entryOf(claims.questions, topic) ?? {};
+      const questions = this.#stillAsked(asked, claims, topic);
+      for (const stance of this.#stancesOn(topic, claims, survey)) {
+        const { question, problem } = stance;
+        if (problem === undefined) {
+          delete questions[question];
+          continue;
+        }
+        const askedAtMs = (questions[question] ??= survey.nowMs);
+        const earlier = earlierWaits.get(question);
+        const waitedMs = earlier?.askedAtMs === askedAtMs ? earlier.waitedMs + pauseMs : 0;
+        this.#waits.set(question, { stance, askedAtMs, waitedMs });
+      }
+      if (JSON.stringify(questions) !== JSON.stringify(asked))
+        next = { ...next, questions: { ...next.questions, [topic]: questions } };
+      const declaration = this.#nextDeclaration(topic, claims);
+      if (declaration) next = { ...next, topics: { ...next.topics, [topic]: declaration } };
+    }
+    return next === claims ? undefined : next;
+  }
+
+  /** Leaves out the questions about options that have been replaced since. */
+  #stillAsked(
+    asked: Readonly<Record<string, number>>,
+    claims: Claims,
+    topic: string,
+  ): Record<string, number> {
+    const claim = entryOf(claims.topics, topic);
+    const possible = new Set([
+      ...(claim ? namedBy(claim).map((it) => questionOfCall(claim, it)) : []),
+      ...(entryOf(claims.accepted, topic)?.definitions ?? []).map(questionOfVersion),
+    ]);
+    return Object.fromEntries(Object.entries(asked).filter(([it]) => possible.has(it)));
+  }
+
+  #stancesOn(topic: string, claims: Claims, survey: Survey): Stance[] {
+    const own = this.#declarations.ownOf(topic);
+    const claim = entryOf(claims.topics, topic);
+    const ofCalls =
+      own && claim ? namedByBoth(own, claim).map((it) => stanceOnCall(it, own, claim, survey)) : [];
+    const disputed = ofCalls.filter(({ problem }) => problem !== undefined);
+    const others = (entryOf(claims.accepted, topic)?.definitions ?? []).filter(
+      (it) => !isAmong(disputed, it),
+    );
+    return [...ofCalls, ...others.flatMap((it) => this.#stanceOnVersion(it) ?? [])];
+  }
+
+  /** A migration, or a call that this server does not make, can also leave rows that no server can read. */
+  #stanceOnVersion(definition: Definition): Stance | undefined {
+    const { topic, name, version } = definition;
+    const table = topicOrTable(this.#port.app, joinName(topic, tableOfKey(name)));
+    if (table === undefined) return undefined;
+    const problem =
+      version > (table.version ?? 1)
+        ? `its rows have version ${version}, which no running server has: finish the deploy, set the earlier options again, or end the audience`
+        : undefined;
+    return { ...keyOf(definition), question: questionOfVersion(definition), problem };
+  }
+
+  #nextDeclaration(topic: string, claims: Claims): Declaration | undefined {
+    const own = this.#declarations.ownOf(topic);
+    const claim = entryOf(claims.topics, topic);
+    if (own === undefined || claim === undefined) return undefined;
+    if (wasGivenUp(claim, own)) return { ...claim.abandoned!, atMs: claim.atMs + 1 };
+    const due = [...this.#waits.values()]
+      .filter((it) => it.stance.topic === topic && it.stance.mayReturn && it.waitedMs >= RETURN_MS)
+      .map(({ stance }) => stance);
+    return due.length > 0 ? returning(claim, own, due) : undefined;
+  }
+}
+
+function questionOfCall(claim: Declaration, audience: AudienceKey): string {
+  const definition = definitionIn(claim, audience);
+  return definition ? `wants ${textOf(definition)}` : `ends ${JSON.stringify(keyOf(audience))}`;
+}
+
+const questionOfVersion = (definition: Definition): string =>
+  `has version ${definition.version} of ${JSON.stringify(keyOf(definition))}`;
+
+function stanceOnCall(
+  audience: AudienceKey,
+  own: Declaration,
+  claim: Declaration,
+  survey: Survey,
+): Stance {
+  const about = { ...keyOf(audience), question: questionOfCall(claim, audience) };
+  if (agreeOn(audience, own, claim)) return { ...about, problem: undefined };
+  const wanted = definitionIn(own, audience);
+  const shapes = shapesOf(survey);
+  // Without the columns of its table, a whole row would count as showing nothing.
+  const mayReturn =
+    wanted === undefined ||
+    (shapes.has(wanted.table_name) && !mayShowMore({ definitions: claim.synced }, wanted, shapes));
+  return { ...about, mayReturn, problem: mayReturn ? WILL_RETURN : CANNOT_RETURN };
+}
