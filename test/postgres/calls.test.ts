@@ -435,6 +435,24 @@ it('lets a repeated call wait until its own log has passed its end', async () =>
   }
 });
 
+it('remembers whether a call has published something', async () => {
+  const publish = "select odradek.publish('a', 't', null, '1')";
+  const cases = [
+    [[publish], true],
+    [[add(1), 'select odradek.recheck()'], undefined],
+    [['begin', publish, 'rollback'], undefined],
+  ] as const;
+  for (const [statements, hasPublished] of cases) {
+    const sequence = ++count;
+    const run: Run = async (tx) => {
+      for (const text of statements) await tx.query(text);
+    };
+    await call(run, { sequence });
+    await pool.query('delete from odradek.changes');
+    expect(await call(run, { sequence })).toEqual({ relayed: { hasPublished } });
+  }
+});
+
 it('runs the example of the guide', async () => {
   const [block] = blocksOf(
     readFileSync(new URL('../../docs/guides/postgres-mutations.md', import.meta.url), 'utf8'),

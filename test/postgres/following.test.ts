@@ -281,6 +281,29 @@ it('gives an old copy of a log its own cursor', async () => {
   }
 });
 
+it.each([true, false])(
+  'says whether a restored log lacks what was published (%s)',
+  async (isLost) => {
+    const { pool, db, serve } = await start();
+    await using folder = await temporaryFolder();
+    const [dataDir, backup] = [join(folder.path, 'rooms'), join(folder.path, 'backup')];
+    const publish = `select odradek.publish('team/1', 'orders', 'p', '{"status": "${isLost}"}')`;
+    await db.syncTable('orders', ALL);
+    if (!isLost) await pool.query(publish);
+    await (await serve(dataDir)).stop();
+    cpSync(dataDir, backup, { recursive: true });
+    if (isLost) await pool.query(publish);
+    await (await serve(dataDir)).stop();
+    // The last write to the partition is then that of a table.
+    await pool.query('delete from orders where id > 1');
+    await (await serve(dataDir)).stop();
+    const { logged, stop } = await serve(backup);
+    await stop();
+    expect(logged.join()).toContain('as after a restore');
+    expect(logged.join().includes('publish that again')).toBe(isLost);
+  },
+);
+
 it.each([
   { away: '2 hours', events: [1] },
   { away: '8 days', events: [] },

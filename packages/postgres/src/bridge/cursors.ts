@@ -26,12 +26,17 @@ const ID_MS = 1000;
 /** For so long the store remembers a write. A position is at least 100 times the time at which it was given. */
 const WITNESS_MS = 30 * 24 * 60 * 60 * 1000;
 
+export interface StoredWitness extends Witness {
+  /** The last write to the partition with a change that no reconciliation brings back. Earlier versions store none. */
+  readonly published?: Witness | undefined;
+}
+
 export interface Cursor {
   readonly topic: string;
   readonly holder: string | null;
   /** The position of the first change that waits. */
   readonly change: number | null;
-  readonly witnesses: Readonly<Record<number, Witness>>;
+  readonly witnesses: Readonly<Record<number, StoredWitness>>;
   /** A reconciliation is due while this is below `goal`. */
   readonly generation: number;
   readonly goal: number;
@@ -93,6 +98,8 @@ export class Cursors {
   readonly #rulesRead: readonly string[] | undefined;
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
   readonly #verified = new Map<string, number>();
+  /** The latest `published` of a witness, by `TOPIC/PARTITION`. */
+  readonly #published = new Map<string, Witness>();
   #idAskedMs = -Infinity;
   /** The one that the log has been told. */
   #incarnation: string | undefined;
@@ -191,11 +198,17 @@ export class Cursors {
   }
 
   /** `witnesses` are in the order in which their writes ended. */
-  advancing(topic: string, position: number, witnesses: readonly Witness[]): string {
+  advancing(topic: string, position: number, witnesses: readonly StoredWitness[]): string {
     if (this.hasLogRestarted) throw new CursorsOutdated('the log has changed');
-    const last = new Map(witnesses.map((it) => [it.partition, it]));
+    const last = new Map(witnesses.map((it) => [it.partition, this.#withPublished(topic, it)]));
     for (const it of last.values()) this.#verified.set(`${topic}/${it.partition}`, it.position);
     return `select odradek.advance(${literal(this.#id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})`;
+  }
+
+  #withPublished(topic: string, witness: StoredWitness): StoredWitness {
+    const key = `${topic}/${witness.partition}`;
+    if (witness.published) this.#published.set(key, witness.published);
+    return { ...witness, published: this.#published.get(key) };
   }
 
   /** For the other logs, when this one has found changes that no trigger has noted. */
@@ -243,7 +256,7 @@ export class Cursors {
     for (const { topic, witnesses } of polled.cursors)
       for (const witness of Object.values(witnesses))
         if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)
-          await this.#verify(topic, witness);
+          await this.#verify(topic, witness, polled);
     return polled;
   }
 
@@ -277,9 +290,11 @@ export class Cursors {
   }
 
   /** A log that is behind its cursors may be a copy of one that goes on using them. So it takes a new id. */
-  async #verify(topic: string, witness: Witness): Promise<void> {
+  async #verify(topic: string, witness: StoredWitness, polled: Polled): Promise<void> {
     const { partition, room, position } = witness;
     if (!(await this.log.hasWritten(topic, witness))) {
+      // The cursors of the new id have no witnesses, so nobody could find this out later.
+      await this.#reportLostPublished(polled);
       const id = await this.log.id(this.#id);
       this.#idAskedMs = -Infinity;
       await this.sql.run(
@@ -296,5 +311,30 @@ export class Cursors {
       throw new CursorsOutdated('the log was restored');
     }
     this.#verified.set(`${topic}/${partition}`, position);
+    if (witness.published) this.#published.set(`${topic}/${partition}`, witness.published);
+  }
+
+  /** Logs one error for each topic, with its last lost change. */
+  async #reportLostPublished({ cursors }: Polled): Promise<void> {
+    const { clock, logger } = this.port;
+    for (const { topic, witnesses } of cursors) {
+      const lost: Witness[] = [];
+      for (const { published } of Object.values(witnesses)) {
+        const isRemembered =
+          published && clock.wallTimeMs() - published.position / 100 < WITNESS_MS;
+        if (isRemembered && !(await this.log.hasWritten(topic, published))) lost.push(published);
+      }
+      const [last] = lost.sort((one, other) => other.position - one.position);
+      if (last === undefined) continue;
+      logger.error(
+        'the log lacks what odradek.publish and mutations have sent to a topic since its backup: publish that again from your tables',
+        {
+          topic,
+          partitions: lost.map(({ partition }) => partition).join(),
+          lastRoom: last.room,
+          lastAt: new Date(last.position / 100).toISOString(),
+        },
+      );
+    }
   }
 }

@@ -1,8 +1,8 @@
 /** The changes of one step: validated, sorted into their rooms, and written. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
-import type { Effect, OutsideChange, Witness } from '@odradek/rooms/bridges';
+import type { Effect, OutsideChange } from '@odradek/rooms/bridges';
 import { bookkeeping, inTurn, json, texts } from './connection.ts';
-import type { Cursors } from './cursors.ts';
+import type { Cursors, StoredWitness } from './cursors.ts';
 import type { Place } from './step-queries.ts';
 
 /** So many changes, or characters of their values, are validated without a pause. */
@@ -52,7 +52,7 @@ export interface Tallies {
 export class Delivery {
   readonly rejected: Collected[] = [];
   /** By topic. */
-  readonly witnesses: Map<string, Witness[]> = new Map();
+  readonly witnesses: Map<string, StoredWitness[]> = new Map();
   readonly #cursors: Cursors;
   readonly #lanes = new Map<string, Lane>();
   /** By `callOf`. The log gives the changes of a call its author, and an erasure has to find the rejected ones, too. */
@@ -125,7 +125,11 @@ export class Delivery {
         }
         if (!this.witnesses.has(topic)) this.witnesses.set(topic, []);
         const { position } = portion.at(-1)!;
-        if (witness.position >= portion[0]!.position) this.witnesses.get(topic)!.push(witness);
+        const hasPublished = portion.some((it) => !(it.isOfTable || it.call || it.isVoid));
+        if (witness.position >= portion[0]!.position)
+          this.witnesses
+            .get(topic)!
+            .push(hasPublished ? { ...witness, published: witness } : witness);
         // Another bridge may only be some portions ahead in the same changes.
         if (witness.position > changes.at(-1)!.position) ahead = Math.max(ahead, witness.position);
         else if (witness.position <= position)

@@ -1,6 +1,7 @@
 /** The statements around a mutation's function. Its verdict commits with its changes, so a repeated call finds that. */
 import type { AcceptedCall, GuardedOutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
+import { HAS_PUBLISHED } from '../schema/functions.ts';
 import { cursorsOfTopic } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import type { Isolation } from './options.ts';
@@ -42,6 +43,9 @@ export const idOf = ({
   topic,
 }: Omit<AcceptedCall, 'acceptedMs'>): string =>
   JSON.stringify([user.id, writer, sequence, room, topic]);
+
+/** A further row of `odradek.calls` with this id says that the call has published something. Nothing else can tell that later. */
+const idOfPublishing = (call: Call): string => `published by ${idOf(call)}`;
 
 /** Sends all statements in one round trip. */
 async function rowOf<Row>(
@@ -99,7 +103,10 @@ export async function commitCall(
       ? `${UNDO_FUNCTION}; release savepoint odradek_call; ${store('null')}`
       : `release savepoint odradek_call;
          ${restoringRole(opened)};
-         with added as (
+         with noted as (
+           insert into odradek.calls (id) select ${literal(idOfPublishing(call))}
+           where current_setting('${HAS_PUBLISHED}', true) = 'on' on conflict do nothing
+         ), added as (
            insert into odradek.changes (room, topic, author, call) values (
              ${literal(room)}, ${literal(topic)}, nullif(${literal(user.id)}, ''),
              ${literal(JSON.stringify({ writer, sequence, follows, result: verdict.result }))}
@@ -108,9 +115,16 @@ export async function commitCall(
   await sql.query(`${end}; close odradek_guard; commit`);
 }
 
+interface EarlierCall {
+  readonly verdict: string | null;
+  readonly source: string;
+  readonly passed: string | null;
+  readonly has_published: boolean;
+}
+
 /** Ends the transaction of `openCall`. */
 export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer> {
-  const row = await rowOf<{ verdict: string | null; source: string; passed: string | null }>(
+  const row = await rowOf<EarlierCall>(
     sql,
     [
       'rollback',
@@ -123,7 +137,8 @@ export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer>
        (select to_json(array(
           select log from ${cursorsOfTopic('outbox.topic')} as it where position >= outbox.position
         ))::text from odradek.outbox where change = calls.change limit 1)
-     ) as passed from odradek.calls where id = ${literal(idOf(call))}`,
+     ) as passed, exists (select from odradek.calls where id = ${literal(idOfPublishing(call))}) as has_published
+     from odradek.calls where id = ${literal(idOf(call))}`,
     ['commit'],
   );
   if (row === undefined) throw new Error('another connection still runs this call');
@@ -132,7 +147,8 @@ export async function earlierAnswer(sql: Queryable, call: Call): Promise<Answer>
     return { errorName: 'MutationFailed', reason: 'the mutation has ended its own transaction' };
   const verdict = JSON.parse(row.verdict) as Verdict;
   if ('reason' in verdict) return verdict;
-  if (row.passed === null) return { relayed: verdict };
+  const relayed = row.has_published ? { ...verdict, hasPublished: true } : verdict;
+  if (row.passed === null) return { relayed };
   const logs = JSON.parse(row.passed) as string[];
-  return logs.length > 0 && logs.includes(await call.logId(row.source)) ? { relayed: verdict } : {};
+  return logs.length > 0 && logs.includes(await call.logId(row.source)) ? { relayed } : {};
 }

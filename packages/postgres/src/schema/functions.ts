@@ -10,11 +10,15 @@ import { UPKEEP } from './upkeep.ts';
 
 const AS_DEFINER = 'security definer set search_path = pg_catalog, pg_temp';
 
+/** A setting that `odradek.publish` turns on until the end of the transaction. A query would conflict under `serializable`. */
+export const HAS_PUBLISHED = 'odradek.has_published';
+
 /** `TOPIC/TABLE` becomes a stored key. What could reach another table gets the empty key, which a bridge rejects. */
 export const PUBLISH: string = `
 create or replace function odradek.publish(
   room text, topic text, key text, value jsonb, author text default null, version integer default 1
 ) returns void language sql ${AS_DEFINER} as $$
+  select set_config('${HAS_PUBLISHED}', 'on', true);
   insert into odradek.changes (room, topic, key, value, author, version, sequence)
   values ($1, split_part($2, '/', 1), case
     when strpos($2, '/') = 0 then case when ascii($3) = 31 then '' else $3 end

@@ -186,11 +186,11 @@ export interface OutsideCall<Args> extends MutationContext {
 
 /**
  * Takes effect once for each call, and always gives the same verdict. A bridge then brings the rows and the result.
- * `relayed` is set if the bridge has done so before. A rejection means that the call waits.
+ * `relayed` is set if the bridge has done so before, with `hasPublished` if the call has sent more than rows of tables. A rejection means that the call waits.
  */
 export type OutsideFunction<Args> = (
   call: OutsideCall<Args>,
 ) => Promise<
   | { readonly errorName: RefusalName; readonly reason: string; readonly cause?: unknown }
-  | { readonly relayed?: { readonly result: string | undefined } }
+  | { readonly relayed?: { readonly result: string | undefined; readonly hasPublished?: boolean } }
 >;

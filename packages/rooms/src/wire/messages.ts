@@ -464,13 +464,14 @@ export type FromServer =
   | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
   /**
    * A write, or without `sequence` the joining of the room, has to wait. With `PageOutdated` nothing waits: `written` follows
-   * at once, and the reason names fields that were left out of a write without `defaults`.
+   * at once, and the reason names fields that were left out of a write without `defaults`. With `RecordsLost` it also follows
+   * at once: a restored log lacks what a call has published in its database.
    */
   | {
       type: 'delayed';
       room: string;
       sequence?: number;
-      errorName: DelayName | 'PageOutdated';
+      errorName: DelayName | 'PageOutdated' | 'RecordsLost';
       reason: string;
     }
   /** With `isFirst` the page forgets the members that it knew. */

@@ -2,6 +2,7 @@
 import type { Mutation, RefusedWrite } from '@odradek/rooms';
 import type { OutsideCall } from '@odradek/rooms/bridges';
 import { expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
 import { ClientPage } from '../testing/client-page.ts';
 import { add, boardApp, cards, startBoard } from '../testing/test-board.ts';
 
@@ -9,12 +10,19 @@ const ROOM = 'team/1';
 const RECOVERY_MS = 5_000;
 
 async function start() {
+  /** What a repeated call is told, by its sequence. */
+  const relayed = new Map<number, { result: undefined; hasPublished: boolean }>();
   const database = { calls: new Set<number>(), source: 'db', isDown: false, questions: 0 };
   let call: OutsideCall<unknown> | undefined;
   let position = 0;
   const outside: Mutation = {
     ...add,
-    runOutside: async (it) => (database.calls.add((call = it).sequence), {}),
+    async runOutside(it) {
+      if (relayed.has(it.sequence)) return { relayed: relayed.get(it.sequence)! };
+      call = it;
+      database.calls.add(it.sequence);
+      return {};
+    },
     callRecords: {
       async findMissing(calls) {
         if (database.isDown) throw new Error('the database is down');
@@ -25,9 +33,9 @@ async function start() {
     },
   };
   const world = await startBoard(boardApp([outside]), { servers: 2 });
-  const log = world.servers[0]!.server!.bridgePort().logOf('db');
+  const log = () => world.servers[0]!.server!.bridgePort().logOf('db');
   const restart = async (): Promise<void> => {
-    await world.result(log.noteIncarnation(String(++position)));
+    await world.result(log().noteIncarnation(String(++position)));
     await world.wait(RECOVERY_MS);
   };
   await restart();
@@ -39,7 +47,7 @@ async function start() {
   front.onRefused((write) => refused.push(write));
   await page.lead();
   return {
-    ...{ world, database, page, front, room, refused, restart, outside },
+    ...{ world, database, page, front, room, refused, restart, outside, relayed },
     comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
     /** Resolves with the sequence of the call. */
     async commit(
@@ -57,7 +65,7 @@ async function start() {
         ...{ author: user.id || null, isOfTable: false, hasMore: false },
         call: { writer, sequence, result: undefined },
       };
-      await world.result(log.write(ROOM, 'cards', [change]));
+      await world.result(log().write(ROOM, 'cards', [change]));
       await world.wait(200);
       return sequence;
     },
@@ -108,6 +116,23 @@ it('server code that repeats a call runs it again only if the database has lost 
   await world.result(repeated!);
   expect(database.calls.has(sequence)).toBe(true);
 });
+
+it.each([true, false])(
+  'a page is told if a restored log lacks what its call has published (%s)',
+  async (hasPublished) => {
+    const { world, page, refused, commit, comeBack, relayed } = await start();
+    relayed.set(await commit('kept'), { result: undefined, hasPublished: true });
+    const restore = await backUp(world);
+    relayed.set(await commit('lost'), { result: undefined, hasPublished });
+    page.setOffline(true);
+    await restore();
+    await comeBack();
+    await world.wait(RECOVERY_MS);
+    expect(refused).toEqual([]);
+    expect(page.errors).toMatchObject(hasPublished ? [{ errorName: 'RecordsLost' }] : []);
+    for (const { message } of page.errors) expect(message).toMatch(/mutation add.*appended/);
+  },
+);
 
 it('a page asks again if the database cannot tell', async () => {
   const { world, database, refused, restart, commit } = await start();

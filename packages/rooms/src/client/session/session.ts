@@ -242,7 +242,12 @@ export class RoomSession {
       this.#rooms.receive(message.room, message);
       // Without a view of the room, nobody would learn why a write waits.
       if (message.type === 'delayed' && message.errorName !== 'RateLimited')
-        this.#report({ ...message, reason: `waits: ${message.reason}` }, message.room);
+        this.#report(
+          message.errorName === 'RecordsLost'
+            ? message
+            : { ...message, reason: `waits: ${message.reason}` },
+          message.room,
+        );
     }
   }
 

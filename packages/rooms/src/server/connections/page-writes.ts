@@ -6,6 +6,7 @@ import { InvalidFrame } from '../../wire/frames.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import { decodeContent } from '../../wire/records.ts';
 import { OF_LATER_VERSION } from '../admission/lost-writes.ts';
+import { PUBLISHED_LOST } from '../admission/mutations/call-runner.ts';
 import { HEADERS_MAX, noSuchTopic, problemOfWrite, refused } from '../admission/validate-form.ts';
 import { isPlanFor, planOf, type WritePlan } from '../admission/write-plan.ts';
 import { assert } from '../invariants.ts';
@@ -129,13 +130,16 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       this.writtenCount++;
       counters.countWrite(topic, 'Written');
       counters.writeDurations.add(counters.msSince(write.arrival));
-      const { offset, value, proof } = outcome;
+      const { offset, value } = outcome;
+      const lacksPublished = outcome.proof === PUBLISHED_LOST;
+      const proof = lacksPublished ? undefined : outcome.proof;
+      if (lacksPublished) this.#tellPublishedLost(write);
       // The last record of a lost call may have the time of a later write.
       const acceptedMs = outcome.acceptedMs && (write.acceptedMs ?? outcome.acceptedMs);
       const hasNotice = write.leftOut !== undefined && this.#tellLeftOut(write, write.leftOut);
       const isOutside = write.scope === 'outside' || undefined;
       output.send({ type: 'written', sequence, offset, acceptedMs, value, proof, isOutside });
-      if (hasNotice) this.#repeatDelay(room);
+      if (hasNotice || lacksPublished) this.#repeatDelay(room);
     } else {
       counters.countWrite(topic, outcome.errorName);
       if (outcome !== CANCELLED)
@@ -177,6 +181,12 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     if (reason === undefined) return false;
     this.page.output.send({ type: 'delayed', room, sequence, errorName: 'PageOutdated', reason });
     return true;
+  }
+
+  #tellPublishedLost(write: PageWrite): void {
+    const { room, sequence } = write;
+    const reason = `the server was restored from a backup: the ${subjectOf(write)} has taken effect, but the events that it has appended may be lost`;
+    this.page.output.send({ type: 'delayed', room, sequence, errorName: 'RecordsLost', reason });
   }
 
   /** A page keeps one delay for each room, which a notice has replaced. */

@@ -1,5 +1,6 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
+import type { HeaderInput } from '@odradek/protocol';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
@@ -40,6 +41,9 @@ import { rowsOfLostCall } from '../lost-writes.ts';
 import { validateRows, type ChangedRow } from './validate-rows.ts';
 
 const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the arguments cannot be read' };
+
+/** Takes the place of a proof in the record of a call, so that a page which has missed the answer is told again. */
+export const PUBLISHED_LOST = 'published-lost';
 
 const QUOTING_ROWS = ['SchemaMismatch', 'InvalidRecord', 'RecordTooLarge'];
 
@@ -238,7 +242,9 @@ export class CallRunner {
     if (answer.relayed !== undefined) {
       // Unless the log has lost the call, this ends it.
       await this.#partition.sync();
-      return { records: recordsOfGroup(room, [], groupCallOf(calling, answer.relayed.result)) };
+      const { result, hasPublished } = answer.relayed;
+      const notice = hasPublished ? await this.#noticeOfLoss(calling) : [];
+      return { records: recordsOfGroup(room, [], groupCallOf(calling, result), notice) };
     }
     if (await this.#partition.changes.until(calling.hasEnded, app.limits.ruleTimeoutMs))
       return { offset: -1 };
@@ -246,6 +252,21 @@ export class CallRunner {
       mutation: name,
     });
     throw new Error(`no bridge has brought the rows of ${name}`);
+  }
+
+  /** For a call that has published something, which no reconciliation brings back. */
+  async #noticeOfLoss({ room, writer, sequence, author }: Calling): Promise<HeaderInput[]> {
+    const found = await this.#partition.ask(({ writes }) =>
+      writes.find(room, writer.key, sequence),
+    );
+    if (typeof found === 'object') return [];
+    const { name } = this.mutation;
+    this.#services.warnings.warn(
+      'the log has lost a call of a mutation, as after a restore: what that has appended or published in Postgres is not repeated',
+      { mutation: name, room, user: author },
+      name,
+    );
+    return [textHeader(PROOF_HEADER, PUBLISHED_LOST)];
   }
 
   /**
