@@ -10,6 +10,7 @@ import type { Reconciliation } from './api.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
 import { dueTimesOf, type DueTimes } from './due-times.ts';
 import { mayFanOut } from './fan-out.ts';
+import { findLoss } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
@@ -235,7 +236,7 @@ export class Cursors {
       ),
     );
     // This comes before a reconciliation, because pages forget the calls whose rows it deletes.
-    if (incarnation !== this.#incarnation) await this.log.noteIncarnation(incarnation);
+    if (incarnation !== this.#incarnation) await this.#noteIncarnation(incarnation);
     this.#incarnation = incarnation;
     const hasManyNotes = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
     return {
@@ -244,6 +245,15 @@ export class Cursors {
       mayFanOut: hasSignOfFanOut,
       mayHaveBulk: hasManyNotes || hasSignOfFanOut,
     };
+  }
+
+  async #noteIncarnation(incarnation: string): Promise<void> {
+    const loss = await this.log.noteIncarnation(incarnation, () => findLoss(this));
+    if (loss !== undefined)
+      this.port.logger.warn(
+        'Postgres lacks changes that the rooms have shown, as after a restore or a failover: calls that pages have made on them are refused',
+        { topics: loss.topics.join() },
+      );
   }
 
   async verified(polled: Polled): Promise<Polled> {

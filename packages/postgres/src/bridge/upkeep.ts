@@ -7,6 +7,7 @@ import { IS_EARLIER_SECOND } from '../upgrade/second-schema.ts';
 import type { BridgeStatus } from './api.ts';
 import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
 import type { Cursors } from './cursors.ts';
+import { noteMending } from './losses.ts';
 import { isBulkRunning } from './partial-rounds.ts';
 import { statusOf, type BridgeMetrics } from './status.ts';
 
@@ -35,6 +36,7 @@ export class Upkeep {
 
   async run(cursors: Cursors): Promise<void> {
     const { sql, port, guard } = cursors;
+    await noteMending(cursors);
     const snapshot = await sql.snapshot();
     const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
     const isGuardBusy = guard.hasDisputes || guard.rollCall.isOpen;

@@ -16,6 +16,7 @@ export interface Opened {
   readonly isolation: Isolation;
   readonly login: string;
   readonly role: string;
+  readonly incarnation: string;
 }
 
 export const UNDO_FUNCTION = 'rollback to savepoint odradek_call';
@@ -77,7 +78,7 @@ export const openCall = (
     `insert into odradek.calls (id) select id from (values (${literal(idOf(call))})) as it (id)
      where pg_try_advisory_xact_lock(hashtextextended(id, 0)) on conflict do nothing
      returning current_setting('transaction_isolation') as isolation, session_user::text as login,
-       current_setting('role') as role`,
+       current_setting('role') as role, odradek.incarnation() as incarnation`,
     [GUARD, 'savepoint odradek_call'],
   );
 

@@ -85,7 +85,10 @@ export function outsideFunctionOf<Args>(
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
         if (runs > OPTIMISTIC_RUNS) await locks.takeAgain();
-        let verdict = givenUpFor ? failureOf(name, givenUpFor) : await decide(call, sql, opened);
+        const refusal = givenUpFor
+          ? failureOf(name, givenUpFor)
+          : await call.whyUndone?.(opened.incarnation);
+        let verdict = refusal ?? (await decide(call, sql, opened));
         if (orphans !== undefined && !('reason' in verdict)) {
           const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;

@@ -42,6 +42,11 @@ export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   guarded?<T extends object>(run: MutationRun<T>): Promise<T | DraftRefused>;
   /** The sequence of the writer's last write that the log has in this room and topic. The bridge needs it after a restore. */
   readonly follows?: number | undefined;
+  /**
+   * Set if a page calls. The database asks it in the call's transaction, and a refusal takes the place of the function.
+   * `incarnation` is as in `SourceLog.noteIncarnation`. Rejects if the call has to wait.
+   */
+  readonly whyUndone?: ((incarnation: string) => Promise<DraftRefused | undefined>) | undefined;
   /** Set if a user calls, and the app has a `childOf`. */
   readonly orphans?: OrphanCheck | undefined;
 }

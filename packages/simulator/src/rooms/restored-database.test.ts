@@ -1,6 +1,7 @@
 /** Tests what pages learn when the database of their mutations has lost calls that the log still has, in virtual time. */
 import type { Mutation, RefusedWrite } from '@odradek/rooms';
-import type { OutsideCall } from '@odradek/rooms/bridges';
+import { defineApp } from '@odradek/rooms/app';
+import type { FoundLoss, GuardedOutsideCall, OutsideCall } from '@odradek/rooms/bridges';
 import { expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage } from '../testing/client-page.ts';
@@ -9,16 +10,26 @@ import { add, boardApp, cards, startBoard } from '../testing/test-board.ts';
 const ROOM = 'team/1';
 const RECOVERY_MS = 5_000;
 
-async function start() {
+const appWithView = (mutation: Mutation) =>
+  defineApp({
+    topics: [cards],
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { 'team/:id': { read: () => true, view: { cards: () => true }, mutations: [mutation] } },
+  });
+
+async function start(hasView = false) {
   /** What a repeated call is told, by its sequence. */
   const relayed = new Map<number, { result: undefined; hasPublished: boolean }>();
   const database = { calls: new Set<number>(), source: 'db', isDown: false, questions: 0 };
   let call: OutsideCall<unknown> | undefined;
   let position = 0;
+  let incarnation = '';
   const outside: Mutation = {
     ...add,
     async runOutside(it) {
       if (relayed.has(it.sequence)) return { relayed: relayed.get(it.sequence)! };
+      const refusal = await (it as GuardedOutsideCall<unknown>).whyUndone?.(incarnation);
+      if (refusal) return refusal;
       call = it;
       database.calls.add(it.sequence);
       return {};
@@ -32,10 +43,13 @@ async function start() {
       },
     },
   };
-  const world = await startBoard(boardApp([outside]), { servers: 2 });
+  const world = await startBoard(hasView ? appWithView(outside) : boardApp([outside]), {
+    servers: 2,
+  });
   const log = () => world.servers[0]!.server!.bridgePort().logOf('db');
-  const restart = async (): Promise<void> => {
-    await world.result(log().noteIncarnation(String(++position)));
+  const restart = async (loss?: FoundLoss): Promise<void> => {
+    incarnation = String(++position);
+    await world.result(log().noteIncarnation(incarnation, async () => loss));
     await world.wait(RECOVERY_MS);
   };
   await restart();
@@ -48,12 +62,15 @@ async function start() {
   await page.lead();
   return {
     ...{ world, database, page, front, room, refused, restart, outside, relayed },
+    lose: () => restart({ topics: ['cards'], fromMs: 0 }),
+    mend: () => world.result(log().noteMended(incarnation)).then(() => world.wait(RECOVERY_MS)),
     comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
     /** Resolves with the sequence of the call. */
     async commit(
       key: string,
       beforeRelay?: () => void,
       make = (): unknown => room.mutate(add, key),
+      hasRow = false,
     ): Promise<number> {
       call = undefined;
       make();
@@ -65,7 +82,9 @@ async function start() {
         ...{ author: user.id || null, isOfTable: false, hasMore: false },
         call: { writer, sequence, result: undefined },
       };
-      await world.result(log().write(ROOM, 'cards', [change]));
+      const row = { ...change, key, value: new TextEncoder().encode('{"n":1}'), call: undefined };
+      const changes = hasRow ? [row, { ...change, position: ++position }] : [change];
+      await world.result(log().write(ROOM, 'cards', changes));
       await world.wait(200);
       return sequence;
     },
@@ -131,6 +150,47 @@ it.each([true, false])(
     expect(refused).toEqual([]);
     expect(page.errors).toMatchObject(hasPublished ? [{ errorName: 'RecordsLost' }] : []);
     for (const { message } of page.errors) expect(message).toMatch(/mutation add.*appended/);
+  },
+);
+
+it('refuses the calls on a lost state until it is mended, also of a page that was offline', async () => {
+  const { world, page, room, refused, commit, comeBack, lose, mend } = await start();
+  room.rows(cards).subscribe(() => {});
+  await commit('shown', undefined, () => room.mutate(add, 'shown'), true);
+  page.setOffline(true);
+  await lose();
+  await mend();
+  await world.result(room.mutate(add, 'stale'));
+  await comeBack();
+  expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'stale' }]);
+  await commit('fresh');
+
+  await lose();
+  await world.result(room.mutate(add, 'early'));
+  await world.until(() => refused.length === 2);
+  await commit('early', undefined, () => refused[1]!.resend());
+  await mend();
+  await commit('late');
+  expect(refused).toHaveLength(2);
+});
+
+it.each([true, false])(
+  'refuses a call under a view if the log has lost what its page had shown (%s)',
+  async (isLost) => {
+    const { world, database, page, room, refused, commit, comeBack } = await start(true);
+    room.rows(cards).subscribe(() => {});
+    await commit('kept', undefined, undefined, true);
+    const restore = await backUp(world);
+    await world.wait(RECOVERY_MS);
+    const privately = { key: 'kept', value: { n: 2 } };
+    if (isLost) await world.result(world.servers[0]!.server!.room(ROOM).publish(cards, privately));
+    await world.wait(RECOVERY_MS);
+    page.setOffline(true);
+    await world.result(room.mutate(add, 'kept'));
+    await restore();
+    await comeBack();
+    await world.until(() => refused.length + database.calls.size === 2);
+    expect(refused).toMatchObject(isLost ? [{ errorName: 'Superseded' }] : []);
   },
 );
 

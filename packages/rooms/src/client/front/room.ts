@@ -7,6 +7,7 @@ import { QUERY_OPTIONS } from '../../queries/option-tables.ts';
 import type * as api from '../api.ts';
 import type { FilesHook } from '../files/hook.ts';
 import { FOLLOW_OPTIONS, MESSAGE_OPTIONS, TIMELINE_OPTIONS } from '../option-tables.ts';
+import { boundOf } from '../undone.ts';
 import { FollowLoop, lastOf } from './follow.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
@@ -249,8 +250,10 @@ export class FrontRoom implements api.Room {
 
   #write(topic: AnyTopic, encoded: MaybePromise<Encoded>, isCall = false): Promise<api.RoomWrite> {
     const place = this.#placeIn(topic);
+    const states = isCall ? this.front.shownOffsets.reachedIn(place) : [];
+    const shown = states[0] && { origin: `[${Math.max(...states.map(boundOf))}]` };
     return this.front.publisher.publish(
-      whenKnown(encoded, (content) => ({ ...place, ...content })),
+      whenKnown(encoded, (content) => ({ ...place, ...shown, ...content })),
       isCall,
       noteSeen(this.front, place),
     );

@@ -49,6 +49,7 @@ export async function authorizeCall(
       acceptedMs: write.acceptedMs,
       keysProof: sender.keysProof,
       forbidden,
+      write,
       hasEnded: () => sender.hasEnded,
       admitFiles: (files) => reserveSpace(sender, room, author!, [], 0, files),
       admit(rows, result, read, files) {

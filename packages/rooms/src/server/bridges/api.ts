@@ -2,7 +2,9 @@
 import type { Clock, Logger, Random } from '@odradek/ports';
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import type { App } from '../../app/rules.ts';
+import type { Unmended } from '../log/database-losses.ts';
 import type { FollowedDatabase } from '../log/followed-rows.ts';
+import type { FoundLoss } from '../log/lost-calls.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
 import type { MaybePromise } from '../waiting.ts';
 
@@ -85,8 +87,20 @@ export interface SourceLog {
   endSilentHold(): Promise<void>;
   /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
   changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
-  /** `incarnation` changes with each restart or restore of the database. After a change, pages ask whether it still has their calls. */
-  noteIncarnation(incarnation: string): Promise<void>;
+  /**
+   * `incarnation` changes with each restart or restore of the database. After a change, pages ask whether it still has their calls.
+   * `findLoss` is called if the log knows an earlier incarnation. Only the first server that notes the change resolves with its result.
+   */
+  noteIncarnation(
+    incarnation: string,
+    findLoss?: () => Promise<FoundLoss | undefined>,
+  ): Promise<FoundLoss | undefined>;
+  /** The topics whose rooms may still show what the database has lost, as far as this server has read. Calls on that state are refused. */
+  unmended(): Promise<Unmended | undefined>;
+  /** These topics have been reconciled. It does nothing if the database has another incarnation by now. */
+  noteMended(incarnation: string): Promise<void>;
+  /** The highest position in a topic, or -1. It may ignore what was written before `afterMs`, and waits for no store. */
+  lastPosition(topic: string, afterMs: number): Promise<number>;
   /** Whether the log still has a write. It does not wait for a store that is being built. */
   hasWritten(topic: string, witness: Witness): Promise<boolean>;
   /** Resolves when this server has read all that any server has written to the topic. The methods below do not wait for that. */

@@ -13,6 +13,7 @@ export type {
   FollowedDatabase,
   LeftInDatabase,
 } from '../log/followed-rows.ts';
+export type { FoundLoss } from '../log/lost-calls.ts';
 export { storedResult } from '../admission/mutations/result.ts';
 export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';

@@ -14,7 +14,8 @@ import type { StoredRow, UnmarkedRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { searchLog } from './witnesses.ts';
+import { lastPositionIn, searchLog } from './witnesses.ts';
+import { noteMended, unmendedOf } from '../log/database-losses.ts';
 import { logIdOf } from '../log/log-id.ts';
 import { noteIncarnation } from '../log/lost-calls.ts';
 
@@ -34,6 +35,8 @@ interface WithChanges extends InTopic {
 interface PositionRequest extends InPartition, OfSource, InTopic {
   /** Only this write is sought, so a store that is being built is not awaited. Owners of earlier versions ignore it. */
   readonly witness?: Witness;
+  /** Asks as `lastPosition` does, for all rooms. Owners of earlier versions answer for the room, which has no name. */
+  readonly afterMs?: number;
 }
 
 interface RowsRequest extends InPartition, OfSource {
@@ -107,6 +110,7 @@ export function sourceLogs(
   const position = readings.call('bridge position', async (request: PositionRequest, it) => {
     const { room, witness } = request;
     const source = sourceOf(request.source);
+    if (request.afterMs !== undefined) return lastPositionIn(it, source, request.afterMs);
     const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
     if (witness === undefined) return whenRead(it, last);
     // After a failed search the store gives the answer, or reports why the log cannot be read.
@@ -154,6 +158,13 @@ export function sourceLogs(
       hasWritten: async (topic, witness) =>
         (await position({ ...(await placeOf(witness.room, topic)), source, witness })) >=
         witness.position,
+      async lastPosition(topic, afterMs) {
+        await ready;
+        const places = logs
+          .allPartitionsOf(topic)
+          .map((it) => ({ ...it, room: '', source, afterMs }));
+        return Math.max(...(await Promise.all(places.map(position))));
+      },
       async sync(topic) {
         await ready;
         await Promise.all(logs.allPartitionsOf(topic).map(sync));
@@ -214,13 +225,18 @@ function stateOf(
   { holds, logs, clock }: Services,
   ready: Promise<void>,
   source: string,
-): Pick<SourceLog, 'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation'> {
+): Pick<
+  SourceLog,
+  'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation' | 'unmended' | 'noteMended'
+> {
   return {
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
-    noteIncarnation: (incarnation) =>
-      ready.then(() => noteIncarnation(logs, source, incarnation, clock.wallTimeMs())),
+    noteIncarnation: (incarnation, findLoss) =>
+      ready.then(() => noteIncarnation(logs, clock, source, incarnation, findLoss)),
+    unmended: () => ready.then(() => unmendedOf(logs, source)),
+    noteMended: (incarnation) => ready.then(() => noteMended(logs, clock, source, incarnation)),
     changeNote: (name, next) =>
       ready.then(() => logs.changeState(NOTES, `${source}/${name}`, next)),
   };

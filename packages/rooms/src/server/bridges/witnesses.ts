@@ -6,6 +6,8 @@ import type { Source } from './chunks.ts';
 
 /** Other writes can end in the same batch, so the write is sought among this many records at a time. */
 const RECORDS_PER_STEP = 1000;
+/** A bridge writes up to so many changes at once, and those of different rooms in any order. */
+const UNORDERED_MAX = 4000;
 
 /**
  * Searches the log itself, so that a bridge need not wait for a store that is being built. Resolves with undefined if the
@@ -33,6 +35,33 @@ export async function searchLog(
   return false;
 }
 
+/** The highest position of the source in the partition, or -1. The search goes backwards, and ends at records from before `afterMs`. */
+export async function lastPositionIn(
+  partition: FollowedPartition,
+  { writer }: Source,
+  afterMs: number,
+): Promise<number> {
+  let start = await partition.client.offsetAt('start');
+  let last = -1;
+  for (let before = await partition.endOffset(); before > start; before -= RECORDS_PER_STEP) {
+    await visitAt(partition, stepBefore(before), ({ group, offset, timestampMs, writer: by }) => {
+      // A Kafka program can give its records any time.
+      if (by !== undefined && timestampMs < afterMs) start = Math.max(start, offset);
+      if (group?.source?.writer !== writer) return;
+      if (last < 0) start = Math.max(start, offset - UNORDERED_MAX);
+      last = Math.max(last, group.source.sequence);
+    });
+  }
+  return last;
+}
+
+function stepBefore(before: number): Set<number> {
+  const offsets = new Set<number>();
+  for (let offset = Math.max(0, before - RECORDS_PER_STEP); offset < before; offset++)
+    offsets.add(offset);
+  return offsets;
+}
+
 /** Whether the write, or a later one of its source to its room, is among the last records below the offset `before`. */
 async function isInStep(
   partition: FollowedPartition,
@@ -40,11 +69,8 @@ async function isInStep(
   { room, position }: Witness,
   before: number,
 ): Promise<boolean> {
-  const offsets = new Set<number>();
-  for (let offset = Math.max(0, before - RECORDS_PER_STEP); offset < before; offset++)
-    offsets.add(offset);
   let isFound = false;
-  await visitAt(partition, offsets, (record) => {
+  await visitAt(partition, stepBefore(before), (record) => {
     const source = record.room === room ? record.group?.source : undefined;
     isFound ||= source?.writer === writer && source.sequence >= position;
   });

@@ -47,7 +47,15 @@ export class Pages implements PageList {
     this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX, bodyBytes };
     this.welcomeEnd = welcomeEndOf(services);
     // The host decides what a failed start means.
-    ready.then(() => watchRestarts(services, () => this.#doubtCalls())).catch(() => {});
+    ready
+      .then(() =>
+        watchRestarts(
+          services,
+          () => this.#doubtCalls(),
+          () => this.#renewBounds(),
+        ),
+      )
+      .catch(() => {});
   }
 
   /** Whether any page has been welcomed. */
@@ -173,6 +181,11 @@ export class Pages implements PageList {
     for (const page of this.welcomed())
       if (page.hearsRestarts) page.output.send({ type: 'restarted' });
       else page.end({ errorName: 'Unavailable', reason: 'a database has restarted' });
+  }
+
+  /** Only a new connection gives a later time bound to the copies in which nothing has changed. Their calls need that. */
+  #renewBounds(): void {
+    this.disconnectAll('a database was restored');
   }
 
   #all(): PageConnection[] {

@@ -4,6 +4,7 @@
  * A bridge cannot tell these from a restart, so it notes each of them in the state topic. Pages then ask once about the
  * calls that they keep, and the database answers from its own record of calls.
  */
+import type { Clock } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/utf8';
 import type { App } from '../../app/rules.ts';
 import type { AcceptedCall, CallRecords } from '../../mutations/call-records.ts';
@@ -11,14 +12,31 @@ import type { RoomLogs } from './room-logs.ts';
 import { readRows } from './room-rows.ts';
 
 /** A room of the state topic that no page can name. Its keys are the ids of the databases. */
-const ROOM = '\u0000incarnations';
+export const ROOM = '\u0000incarnations';
+const LOSSES_MAX = 8;
 
-interface Note {
+/** The database lacks changes that the log has in these topics. The log got none of them before `fromMs`. */
+export interface FoundLoss {
+  readonly topics: readonly string[];
+  readonly fromMs: number;
+}
+
+/** See database-losses.ts. */
+export interface DatabaseLoss extends FoundLoss {
+  readonly foundMs: number;
+  readonly mendedMs?: number;
+}
+
+export interface Note {
   readonly incarnation: string;
   /** Earlier calls may have run in another database, or in a schema that was uninstalled. */
   readonly sinceMs: number;
   /** When a bridge has last found a new incarnation. */
   readonly restartedMs?: number;
+  /** The oldest first. */
+  readonly losses?: readonly DatabaseLoss[] | undefined;
+  /** Set if the last change of the note was that its losses are mended. */
+  readonly isMended?: true;
 }
 
 export interface LostCallParts {
@@ -26,28 +44,53 @@ export interface LostCallParts {
   readonly logs: RoomLogs;
 }
 
-/** As `SourceLog.noteIncarnation`. */
-export const noteIncarnation = (
+/** As `SourceLog.noteIncarnation`. Resolves with the loss if it is this call that has noted one. */
+export async function noteIncarnation(
   logs: RoomLogs,
+  clock: Clock,
   source: string,
   incarnation: string,
-  nowMs: number,
-): Promise<void> =>
-  logs.changeState(ROOM, source, (text) => {
+  findLoss?: () => Promise<FoundLoss | undefined>,
+): Promise<FoundLoss | undefined> {
+  const earlier = findLoss && (await notesOf(logs)).get(source);
+  const found = earlier && earlier.incarnation !== incarnation ? await findLoss() : undefined;
+  const nowMs = clock.wallTimeMs();
+  let isNew = false;
+  await logs.changeState(ROOM, source, (text) => {
     const stored = text === undefined ? undefined : (JSON.parse(text) as Note);
-    if (stored?.incarnation === incarnation) return undefined;
-    const note: Note = stored
-      ? { ...stored, incarnation, restartedMs: Math.ceil(nowMs) }
-      : { incarnation, sinceMs: Math.floor(nowMs) };
+    isNew = stored?.incarnation !== incarnation;
+    if (!isNew) return undefined;
+    if (stored === undefined) return JSON.stringify({ incarnation, sinceMs: Math.floor(nowMs) });
+    const restartedMs = Math.ceil(nowMs);
+    const losses = found
+      ? withLoss(stored.losses, { ...found, foundMs: restartedMs })
+      : stored.losses;
+    const note: Note = { incarnation, sinceMs: stored.sinceMs, restartedMs, losses };
     return JSON.stringify(note);
   });
+  return isNew ? found : undefined;
+}
+
+/** Beyond the limit, the two oldest become one. */
+function withLoss(earlier: readonly DatabaseLoss[] = [], loss: DatabaseLoss): DatabaseLoss[] {
+  if (earlier.length < LOSSES_MAX) return [...earlier, loss];
+  const [first, second, ...rest] = earlier as [DatabaseLoss, DatabaseLoss];
+  const topics = [...new Set([...first.topics, ...second.topics])];
+  return [{ ...second, topics, fromMs: Math.min(first.fromMs, second.fromMs) }, ...rest, loss];
+}
 
 /** To be called when the state topic has been read. */
-export function watchRestarts({ app, logs }: LostCallParts, onRestart: () => void): void {
+export function watchRestarts(
+  { app, logs }: LostCallParts,
+  onRestart: () => void,
+  onMended: () => void,
+): void {
   if (databasesOf(app).length === 0) return;
   logs.state.partition.listen(ROOM, {
     onRecord({ value }) {
-      if (value !== null && parse(value).restartedMs !== undefined) onRestart();
+      const note = value === null ? undefined : parse(value);
+      if (note?.isMended) onMended();
+      else if (note?.restartedMs !== undefined) onRestart();
     },
   });
 }
@@ -83,8 +126,12 @@ export async function lostCalls(
 
 const parse = (value: Uint8Array): Note => JSON.parse(utf8Decode(value)) as Note;
 
-async function notesOf({ state: { partition } }: RoomLogs): Promise<Map<string, Note>> {
-  const rows = await partition.whenSynced(() => readRows(partition, ROOM));
+export const notesOf = (logs: RoomLogs): Promise<Map<string, Note>> =>
+  logs.state.partition.whenSynced(() => readNotes(logs));
+
+/** As far as this server has read the state topic. */
+export async function readNotes({ state }: RoomLogs): Promise<Map<string, Note>> {
+  const rows = await readRows(state.partition, ROOM);
   return new Map(rows.map(({ key, value }) => [key!, parse(value!)]));
 }
 

@@ -34,10 +34,11 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
-import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
+import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
 import { rowsOfLostCall } from '../lost-writes.ts';
+import { whyUndone, type Arrival } from './undone-calls.ts';
 import { validateRows, type ChangedRow } from './validate-rows.ts';
 
 const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the arguments cannot be read' };
@@ -57,6 +58,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly keysProof?: string | undefined;
   /** Refuses a call in a database, unless an earlier attempt has committed. */
   readonly forbidden?: Refused | undefined;
+  /** Set if a page calls. */
+  readonly write?: SentWrite;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
@@ -80,6 +83,7 @@ export class CallRunner {
   readonly #services: Services;
   readonly #partition: FollowedPartition;
   readonly #call: Call;
+  readonly #arrival: Arrival;
   /** Whether the latest run has made the key of an event. */
   #hasAppended = false;
   #failures: CallFailures | undefined;
@@ -93,6 +97,7 @@ export class CallRunner {
     this.#services = services;
     this.#partition = partition;
     this.#call = call;
+    this.#arrival = { atMs: services.clock.wallTimeMs(), proofCount: partition.proofCount };
   }
 
   /** Whether a change of this row voids the latest run. Another server's event does, because its key may be later. */
@@ -274,7 +279,7 @@ export class CallRunner {
    * function, so it does not count if an earlier attempt has committed.
    */
   async #runOutside(
-    { room, user, writer, sequence, author, allowance }: Calling,
+    { room, user, writer, sequence, author, allowance, write }: Calling,
     { args, follows }: Pick<GuardedOutsideCall<unknown>, 'args' | 'follows'>,
     refusal: Refused | undefined,
   ): ReturnType<OutsideFunction<unknown>> {
@@ -289,6 +294,10 @@ export class CallRunner {
         logId: (source) => logIdOf(this.#services, source),
         guarded: (run) =>
           refusal ? Promise.resolve(refusal) : guardedRun(refusalGuard, this.mutation, run),
+        whyUndone:
+          write &&
+          ((incarnation) =>
+            whyUndone(this.#services.logs, this.#partition, write, this.#arrival, incarnation)),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };

@@ -1,0 +1,86 @@
+/**
+ * Tells a restore of the database from a restart: only after a restore does the log have a position that the database has never given.
+ * Calls that pages had made on the lost state are then refused. So only topics with mutations in a database are examined.
+ */
+import type { BridgePort, FoundLoss } from '@odradek/rooms/bridges';
+import { literal } from '../pool.ts';
+import { COLLECTOR_ROW } from '../schema/newest.ts';
+import { bookkeeping } from './connection.ts';
+import type { Cursors, Polled } from './cursors.ts';
+
+/** A position is at least this many times the time in milliseconds at which it was given. */
+const POSITIONS_PER_MS = 100;
+/** How far the clock of the database may be ahead of those of the servers. */
+const SKEW_MS = 300_000;
+
+const IS_COLLECTED = `(select incarnation is not distinct from odradek.incarnation() from ${COLLECTOR_ROW} as it)`;
+
+function topicsWithCalls({ app }: BridgePort): Set<string> {
+  const all = [...(app.mutations?.values() ?? [])];
+  return new Set(all.filter((it) => it.runOutside).map((it) => it.topic.name));
+}
+
+/** What the database knows of a topic in this log. */
+interface Known {
+  /** The last position that the cursor names. */
+  readonly position: number;
+  /** Whether a reconciliation may have written later positions, which are in no outbox. */
+  readonly mayBeBehind: boolean;
+}
+
+const knownOf = ({ rows }: Cursors, topic: string): string => `
+  select json_build_object(
+    'position', greatest(position, (select max((value ->> 'position')::bigint) from jsonb_each(witnesses))),
+    'mayBeBehind', witnesses = '{}' or it.generation < topics.generation + requests
+  )::text as answer
+  from ${rows} as it left join odradek.topics using (topic) where topic = ${literal(topic)}`;
+
+/**
+ * The sequence is only the last resort. `pg_dump` reads it later than the tables, and the first round after a restore moves it
+ * past all lost positions.
+ */
+const hasGiven = (topic: string, position: number, { mayBeBehind }: Known): string => `
+  select (
+    exists (select from odradek.outbox where topic = ${literal(topic)} and position = ${position})
+    or ${mayBeBehind === true} and not ${IS_COLLECTED} and ${position} <= coalesce(pg_sequence_last_value('odradek.positions'), 0)
+  )::text as answer`;
+
+/** To be called for a new incarnation of the database, before the bridge collects or writes. */
+export async function findLoss(cursors: Cursors): Promise<FoundLoss | undefined> {
+  const { sql, port, log } = cursors;
+  const topics: string[] = [];
+  let fromMs = Infinity;
+  for (const topic of topicsWithCalls(port)) {
+    const [known = { position: 0, mayBeBehind: false }] = await sql.run<[Known?]>(
+      bookkeeping(knownOf(cursors, topic)),
+    );
+    const afterMs = Math.floor(known.position / POSITIONS_PER_MS) - SKEW_MS;
+    const last = await log.lastPosition(topic, afterMs);
+    if (last <= known.position) continue;
+    const [isGiven] = await sql.run<[boolean]>(bookkeeping(hasGiven(topic, last, known)));
+    if (isGiven) continue;
+    topics.push(topic);
+    fromMs = Math.min(fromMs, afterMs);
+  }
+  return topics.length > 0 ? { topics, fromMs } : undefined;
+}
+
+/** Tells the log when the topics of a loss have been reconciled. */
+export async function noteMending(cursors: Cursors): Promise<void> {
+  const { sql, port, log } = cursors;
+  const unmended = topicsWithCalls(port).size > 0 ? await log.unmended() : undefined;
+  if (unmended === undefined) return;
+  const { incarnation, topics } = unmended;
+  // The first round of an incarnation is what asks for the reconciliations.
+  const [hasAsked, polled] = await sql.run<[boolean, Polled]>(
+    bookkeeping(
+      `select (${IS_COLLECTED} and odradek.incarnation() = ${literal(incarnation)})::text as answer`,
+      cursors.polling,
+    ),
+  );
+  const hasAllCursors = polled.cursors.length === cursors.topics.length;
+  const isReconciled = polled.cursors.every(
+    ({ topic, generation, goal }) => !topics.includes(topic) || generation >= goal,
+  );
+  if (hasAsked && hasAllCursors && isReconciled) await log.noteMended(incarnation);
+}

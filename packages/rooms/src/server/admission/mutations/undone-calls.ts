@@ -1,0 +1,54 @@
+/**
+ * A call in a database must not run on rows that a restore has taken back behind what its user had seen. Nobody knows which
+ * rows its statements depend on, so any loss in its topic counts.
+ */
+import { SECOND_MS, lossesOf } from '../../log/database-losses.ts';
+import type { FollowedPartition } from '../../log/followed-partition.ts';
+import type { RoomLogs } from '../../log/room-logs.ts';
+import { isUndoneUpTo } from '../../log/undone-states.ts';
+import type { Refused } from '../../log/writes/write.ts';
+import { seenBy } from '../seen-basis.ts';
+import type { SentWrite } from '../validate-form.ts';
+
+const UNDONE: Refused = {
+  errorName: 'Superseded',
+  reason: 'a restore has taken back changes that this page may have shown when the call was made',
+};
+
+/** The moment at which a call has reached this server. */
+export interface Arrival {
+  readonly atMs: number;
+  /** As in `Claimed`. */
+  readonly proofCount: number;
+}
+
+/** Without a view, the `origin` of a call has only the time bound of what its tab had shown (wire/seen.ts). */
+function boundIn({ origin }: SentWrite): number | undefined {
+  const digits = /^\[(\d{1,15})]$/.exec(String(origin))?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+/** `incarnation` is that of the database in which the call is about to run. Rejects if the call has to wait. */
+export async function whyUndone(
+  logs: RoomLogs,
+  partition: FollowedPartition,
+  write: SentWrite,
+  { atMs, proofCount }: Arrival,
+  incarnation: string,
+): Promise<Refused | undefined> {
+  const seen = typeof write.origin === 'string' ? seenBy(write) : undefined;
+  const boundMs = seen?.[1] ?? boundIn(write);
+  for (const loss of await lossesOf(logs, incarnation)) {
+    const { topics, fromMs, foundMs, mendedMs = Infinity } = loss;
+    // A page that says nothing had made the call by the time of its arrival.
+    const isAffected =
+      boundMs === undefined
+        ? atMs >= fromMs && atMs < foundMs
+        : boundMs + SECOND_MS > fromMs && boundMs < mendedMs;
+    if (isAffected && topics.includes(write.topic)) return UNDONE;
+  }
+  // If the log has gone back too, it cannot tell what the database has lost.
+  const isUndone =
+    seen && (await isUndoneUpTo({ partition, proofCount, boundMs: seen[1] }, seen[0]));
+  return isUndone ? UNDONE : undefined;
+}
