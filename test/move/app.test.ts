@@ -210,10 +210,14 @@ it('is not moved to a cluster on which it has run', { timeout: 120_000 }, async 
   await expect(moving).rejects.toThrow('has records that this move has not written');
 });
 
-it.each([0, 1, 5])(
-  'hands over what a program writes before the app starts, after a link that lacks %i records',
+it.each([
+  [0, 60_000],
+  [1, 0],
+  [5, 60_000],
+])(
+  'hands over what a program writes before the app starts, after a link that lacks %i records, dated back by %i ms',
   { timeout: 120_000 },
-  async (lostCount) => {
+  async (lostCount, backMs) => {
     const calls: unknown[] = [];
     const app = appWith(({ value }) => void calls.push(value));
     await using first = await startBroker({ app, port: 0 });
@@ -228,7 +232,8 @@ it.each([0, 1, 5])(
       await copyByLink(first.brokers, broker.brokers, [STATE]);
       await using bus = await connect({ brokers: broker.brokers });
       const raw = topic('messages', { key: 'string', value: 'json' });
-      for (const value of ['one', 'two']) await bus.send(raw, { key: ROOM, value });
+      for (const value of ['one', 'two'])
+        await bus.send(raw, { key: ROOM, value, timestampMs: Date.now() - backMs });
     }
     calls.length = 0;
     await using last = await startBroker({ app, dataDir, port: 0 });

@@ -49,6 +49,7 @@ export class VirtualSetup {
     clearTimeout: (handle) => this.clock.clearTimeout(handle),
   };
   #local!: TestBroker;
+  #restoredMs: number | undefined;
   #server: TestBroker | undefined;
   #starts = 0;
   #senderServer: Cluster | undefined;
@@ -170,7 +171,9 @@ export class VirtualSetup {
     return files;
   }
 
-  async restore(backup: Backup): Promise<void> {
+  /** With `isNoted` the broker knows the time of the restore, as after `odradek restore`. */
+  async restore(backup: Backup, isNoted = false): Promise<void> {
+    if (isNoted) this.#restoredMs = this.clock.wallTimeMs();
     await this.#stopServer();
     const disk = new MemoryDisk({ random: this.#random });
     const volume = disk.mount();
@@ -187,6 +190,7 @@ export class VirtualSetup {
 
   async #startServer(disk: MemoryDisk): Promise<void> {
     this.#server = await startTestBroker({
+      restoredMs: this.#restoredMs,
       disk,
       clock: this.clock,
       seed: 100 + this.#starts++,

@@ -7,7 +7,7 @@ export { removeMembers } from './admin/remove-members.ts';
 export { featureLevel } from './cluster/feature-level.ts';
 export { fetchApi, metadataApi, produceApi } from './cluster/api.ts';
 export { Fetched } from './consumer/fetched.ts';
-export { lookUpOffsets } from './consumer/offset-lookup.ts';
+export { endsOfEpochs, lookUpOffsets } from './consumer/offset-lookup.ts';
 export { prepareCodecs } from './records/codecs.ts';
 export { isRetriable } from './errors/errors.ts';
 export { abortable, backoffMs, pause, throwIfAborted, withRetries } from './errors/retry.ts';

@@ -1,6 +1,7 @@
 export * from './core.ts';
 export * from './acl-codes.ts';
 export * from './api-key.ts';
+export * from './epoch-eras.ts';
 export * from './errors.ts';
 export * from './request-header.ts';
 export * from './all-apis.ts';

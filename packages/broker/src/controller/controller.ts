@@ -35,7 +35,12 @@ import { decideDeleteTopic } from './delete-topic.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
 import { ProducerIdBlocks, firstProducerId } from './producer-ids.ts';
 import { CONFLICTS, propose } from './propose.ts';
-import { decideNewBrokerEpoch, decideRegistration, type Registration } from './register-broker.ts';
+import {
+  decideLeapAfterRestore,
+  decideNewBrokerEpoch,
+  decideRegistration,
+  type Registration,
+} from './register-broker.ts';
 import { collisionKey } from './topic-name.ts';
 import { KeyedMutex } from './keyed-mutex.ts';
 
@@ -99,6 +104,11 @@ export class Controller {
   /** Begins a new epoch of a standalone broker after an unclean stop. */
   beginNewBrokerEpoch(nodeId: NodeId): Promise<void> {
     return this.#changeBroker(nodeId, decideNewBrokerEpoch(nodeId, this.#image));
+  }
+
+  /** Gives the partitions of a restored standalone broker leader epochs that no lost record has had. */
+  leapAfterRestore(nodeId: NodeId, restoredMs: number): Promise<void> {
+    return this.#changeBroker(nodeId, decideLeapAfterRestore(restoredMs, this.#image));
   }
 
   /** Registers a standalone broker. */

@@ -59,6 +59,8 @@ interface KnownPartition {
   readonly sentAtMs?: number;
   /** No record below `endOffset` had a later timestamp. It is noted only if the user may not read the topic. */
   readonly latestMs?: number;
+  /** No record below `endOffset` had a later leader epoch. It is noted as `latestMs` is. */
+  readonly leaderEpoch?: number;
 }
 
 interface KnownTopic {
@@ -95,6 +97,7 @@ export type JournalEvent =
       readonly sentAtMs?: number;
       /** As in `KnownPartition`, by `partitionKey`. */
       readonly latestMs?: Readonly<Record<string, number>>;
+      readonly leaderEpochs?: Readonly<Record<string, number>>;
     }
   | { readonly type: 'identity.taken'; readonly identity: SenderIdentity }
   /** The application has accepted that the server belongs to another cluster now. */
@@ -189,6 +192,7 @@ function settled(
     isIdentityLost,
     sentAtMs,
     latestMs: latest = {},
+    leaderEpochs = {},
   }: Extract<JournalEvent, { type: 'settled' }>,
 ): Ledger {
   const { plan } = ledger;
@@ -204,12 +208,14 @@ function settled(
     const { batchMax, endOffset = 0 } = topics[topic]?.partitions[partition] ?? {};
     const grown = batchMax === undefined ? undefined : batchMax * 2;
     const latestMs = latest[partitionKey(topic, partition)];
+    const leaderEpoch = leaderEpochs[partitionKey(topic, partition)];
     topics = withPartition(topics, topic, partition, {
       nextSequence: ((batch?.baseSequence ?? 0) + locals.length) % SEQUENCES,
       endOffset: baseOffset < 0 ? endOffset : Math.max(endOffset, baseOffset + locals.length),
       ...(grown !== undefined && grown < KEPT_ENTRIES_MAX && { batchMax: grown }),
       ...(sentAtMs !== undefined && { sentAtMs }),
       ...(latestMs !== undefined && { latestMs }),
+      ...(leaderEpoch !== undefined && { leaderEpoch }),
     });
   }
   for (const { topic, partition, baseSequence, locals } of tooLarge) {

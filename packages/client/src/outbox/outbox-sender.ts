@@ -32,7 +32,7 @@ import { Planner } from './planner.ts';
 import { toLetter } from './refused.ts';
 import { RESUME_OPTIONS, type ResumeOptions } from './resume-options.ts';
 import { SentCheck, noticeOfLosses } from './sent-check.ts';
-import type { Loss } from './sent-check.ts';
+import type { Loss, Signs } from './sent-check.ts';
 import { ServerClock } from './server-clock.ts';
 import { ServerLog } from './server-log.ts';
 import { OUTBOX_PARTITION, ensureOutboxTopics, outboxTopics } from './topics.ts';
@@ -129,7 +129,7 @@ export class OutboxSender {
   #delivery: Delivery | undefined;
   /** What the server has lost since the current plan was made. The journal gets it together with the plan's results. */
   #losses: Loss[] = [];
-  #latestMs: Readonly<Record<string, number>> = {};
+  #signs: Signs = {};
   #nextEntry: Promise<void> | undefined;
   #idleChecksLeft = IDLE_CHECKS_MAX;
   #trimmedTo = 0;
@@ -292,7 +292,7 @@ export class OutboxSender {
       await delivery.attempt(isDoubted);
     }
     this.#sentCheck.answered();
-    this.#latestMs = await this.#sentCheck.latestTimes(delivery.results.sent);
+    this.#signs = await this.#sentCheck.signsOf(delivery.results.sent);
     this.#planner.mustStartAtZero ||= delivery.isFirstSequenceRefused;
     if (delivery.results.isIdentityLost) this.#sentCheck.doubt();
   }
@@ -338,7 +338,6 @@ export class OutboxSender {
     // The step is repeated if only the trimming has failed.
     if (this.#delivery === undefined) return this.#trim();
     const { results, notices } = this.#delivery;
-    const latestMs = this.#latestMs;
     const refused = [...this.#ledger.plan!.refused, ...results.refused];
     if (refused.length > 0) {
       // Refused entries are stored before they leave the outbox. After a crash they are stored again with the same key.
@@ -361,7 +360,7 @@ export class OutboxSender {
           type: 'settled',
           ...results,
           refused,
-          ...(Object.keys(latestMs).length > 0 && { latestMs }),
+          ...this.#signs,
         },
       ],
       [...noticeOfLosses(this.#losses), ...notices],

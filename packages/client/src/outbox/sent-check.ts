@@ -23,7 +23,10 @@ import { Stopwatch } from './stopwatch.ts';
 
 export interface SentCheckOptions {
   readonly clock: Clock;
-  readonly log: Pick<ServerLog, 'read' | 'recordsOf' | 'latestMs' | 'firstAfter'>;
+  readonly log: Pick<
+    ServerLog,
+    'read' | 'recordsOf' | 'latestMs' | 'firstAfter' | 'epochOf' | 'endOfEpoch'
+  >;
   readonly isWriteOnly: (topic: string) => boolean;
   /** The server's time, as far as it is known. */
   readonly serverTimeMs: () => Promise<number>;
@@ -37,6 +40,9 @@ export interface Loss {
   readonly resent: readonly RecordRange[];
   readonly lost: readonly RecordRange[];
 }
+
+/** What the journal notes of partitions that the user may not read. */
+export type Signs = Pick<Extract<JournalEvent, { type: 'settled' }>, 'latestMs' | 'leaderEpochs'>;
 
 /** 'held' includes a batch that retention has deleted. 'compacted': no batch has its offsets any more. */
 type Verdict = 'held' | 'lost' | 'compacted' | 'unknown';
@@ -54,7 +60,7 @@ export class SentCheck {
   #checked = new Set<string>();
   /** Those of them that were checked since the last pause. */
   #fresh = new Set<string>();
-  /** Topics that the user may not read. Only their end offsets and timestamps are compared. */
+  /** Topics that the user may not read. Only their end offsets, leader epochs and timestamps are compared. */
   #unreadable = new Set<string>();
   #sinceAnswer: Stopwatch | undefined;
 
@@ -106,21 +112,29 @@ export class SentCheck {
   }
 
   /**
-   * For batches that the user may not read back, finds the highest timestamp of their partition, by `partitionKey`. If a later
+   * For batches that the user may not read back, finds the leader epoch and the highest timestamp of their partition. If a later
    * one ever turns up in front of a batch's end, the log was written anew from there. Never rejects.
    */
-  async latestTimes(sent: readonly SentBatch[]): Promise<Record<string, number>> {
+  async signsOf(sent: readonly SentBatch[]): Promise<Signs> {
     const { log, isWriteOnly } = this.#options;
     const times: Record<string, number> = {};
-    const note = async (batch: SentBatch): Promise<void> => {
+    const leaderEpochs: Record<string, number> = {};
+    const noteTime = async (batch: SentBatch): Promise<void> => {
       const latestMs = await log.latestMs(batch);
       const end = batch.baseOffset + batch.locals.length;
       if (latestMs >= 0 && (await log.firstAfter(batch, latestMs)) >= end)
         times[keyOf(batch)] = latestMs;
     };
-    const unread = sent.filter(({ topic }) => this.#unreadable.has(topic) || isWriteOnly(topic));
-    await Promise.allSettled(unread.filter(({ baseOffset }) => baseOffset >= 0).map(note));
-    return times;
+    const noteEpoch = async (batch: SentBatch): Promise<void> => {
+      const epoch = await log.epochOf(batch);
+      if (epoch >= 0) leaderEpochs[keyOf(batch)] = epoch;
+    };
+    const unread = sent.filter(
+      ({ topic, baseOffset }) =>
+        baseOffset >= 0 && (this.#unreadable.has(topic) || isWriteOnly(topic)),
+    );
+    await Promise.allSettled(unread.flatMap((batch) => [noteTime(batch), noteEpoch(batch)]));
+    return unread.length > 0 ? { latestMs: times, leaderEpochs } : {};
   }
 
   /** For partitions that cannot be checked. */
@@ -142,12 +156,17 @@ export class SentCheck {
         const end = ends.get(key) ?? 0;
         const known = partitionOf(ledger, each.topic, each.partition);
         if (fresh.has(key) && end >= (known?.endOffset ?? 0)) return [];
-        const { latestMs, sentAtMs } = known ?? {};
-        const newFrom =
-          latestMs === undefined || end === 0
-            ? end
-            : await this.#options.log.firstAfter(each, latestMs);
-        const loss = await this.#lossOf(history.get(key) ?? [], Math.min(end, newFrom), sentAtMs);
+        const { latestMs, leaderEpoch, sentAtMs } = known ?? {};
+        const { log } = this.#options;
+        const newFrom = await Promise.all([
+          latestMs === undefined || end === 0 ? end : log.firstAfter(each, latestMs),
+          leaderEpoch === undefined || end === 0 ? end : log.endOfEpoch(each, leaderEpoch),
+        ]);
+        const loss = await this.#lossOf(
+          history.get(key) ?? [],
+          Math.min(end, ...newFrom),
+          sentAtMs,
+        );
         if (loss !== undefined) return [loss];
         checked.add(key);
         fresh.add(key);

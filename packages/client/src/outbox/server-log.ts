@@ -4,7 +4,7 @@ import type { BatchView, RecordInput } from '@odradek/protocol';
 import { fetchApi } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { prepareCodec } from '../records/codecs.ts';
-import { lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
+import { endsOfEpochs, lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
 import type { FoundOffset } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
@@ -56,6 +56,19 @@ export class ServerLog {
   /** The highest timestamp in the partition, or -1. A server before Apache Kafka 3.0 names a lower one. */
   async latestMs(place: TopicPartition): Promise<number> {
     return (await this.#search(place, MAX_TIMESTAMP))?.timestamp ?? -1;
+  }
+
+  /** The present leader epoch, or -1. */
+  async epochOf(place: TopicPartition): Promise<number> {
+    return (await this.#search(place, timestampOf('latest')))?.leaderEpoch ?? -1;
+  }
+
+  /** The offset at which later leader epochs begin, or Infinity. It needs no right to read. */
+  async endOfEpoch({ topic, partition }: TopicPartition, leaderEpoch: number): Promise<number> {
+    const [found] = (
+      await endsOfEpochs(this.#cluster, [{ topic, partition, leaderEpoch }])
+    ).values();
+    return found === undefined || found.endOffset < 0 ? Infinity : found.endOffset;
   }
 
   /** The offset of the first record with a later timestamp, or Infinity. It needs no right to read. */

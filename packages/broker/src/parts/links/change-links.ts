@@ -3,7 +3,7 @@
  * this cluster and another one. Topics that it copies into this cluster are read-only for clients. Promoting the link
  * turns them into ordinary topics, in one atomic change.
  */
-import { ErrorCode, leaderEpoch } from '@odradek/protocol';
+import { ErrorCode, epochOfLeap, leaderEpoch } from '@odradek/protocol';
 import type { ReadonlyTree, TreeOp } from '@odradek/quorum';
 import { overlap, topicSelector } from '../../metadata/topic-patterns.ts';
 import type { MetadataImage, TopicImage } from '../../metadata/image.ts';
@@ -64,6 +64,7 @@ export const decidePromoteLink = (
   name: string,
   incomplete: string | undefined,
   { links, topics }: Links,
+  nowMs: number,
 ): Decision<readonly TreeOp[]> => {
   const link = links.get(name);
   if (link === undefined) return unknownLink(name);
@@ -74,7 +75,7 @@ export const decidePromoteLink = (
     ...(incomplete !== undefined && { incomplete }),
   };
   const ops = [
-    ...copies.flatMap(promotionOf),
+    ...copies.flatMap((it) => promotionOf(it, nowMs)),
     { op: 'set', path: linkPath(name), value: encodeNode({ ...link, finished }) } as const,
   ];
   return ops.length > OPS_PER_PROPOSAL_MAX
@@ -92,14 +93,17 @@ export const copiesOf = (link: LinkNode, topics: Links['topics']): readonly Topi
 };
 
 /** Clients may write to the topic from its next leader epoch on. */
-const promotionOf = ({ name, topicId, partitions }: TopicImage): readonly TreeOp[] => {
+const promotionOf = (
+  { name, topicId, partitions }: TopicImage,
+  nowMs: number,
+): readonly TreeOp[] => {
   const topic: TopicNode = { topicId, partitionCount: partitions.length };
   return [
     { op: 'set', path: topicPath(name), value: encodeNode(topic) },
     ...partitions.map((known, partition) =>
       partitionOp(name, partition, {
         ...known,
-        leaderEpoch: leaderEpoch(known.leaderEpoch + 1),
+        leaderEpoch: leaderEpoch(epochOfLeap(nowMs, known.leaderEpoch)),
         partitionEpoch: known.partitionEpoch + 1,
       }),
     ),

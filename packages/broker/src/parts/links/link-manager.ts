@@ -162,7 +162,7 @@ export class LinkManager implements BrokerPlugin, LinkService {
         incomplete = `${missingIn(link)} (${messageOf(error)})`;
       });
     const promoted = await services.controller.changeLinks(() =>
-      decidePromoteLink(name, incomplete, services.image),
+      decidePromoteLink(name, incomplete, services.image, services.clock.wallTimeMs()),
     );
     if (!promoted.ok) throw new Error(promoted.message ?? `error code ${promoted.errorCode}`);
     this.#loggerOf(name).info('the link is promoted: clients may write to its topics', {

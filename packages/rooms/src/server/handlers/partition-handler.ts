@@ -11,6 +11,7 @@ import { Gaps } from './gaps.ts';
 import { LostDeletions } from './lost-deletions.ts';
 import { reportMissed } from './missed-records.ts';
 import { startOfLaterRecords } from './later-records.ts';
+import { offsetOfLeap } from './leaps.ts';
 import { OpenWrites, type HandlerParts } from './open-writes.ts';
 import { isErasure } from './present-state.ts';
 import {
@@ -228,7 +229,11 @@ export class PartitionHandler {
     const storedMs = await this.#row.storedMsBeforeMove();
     if (storedMs === undefined) return place;
     const range = { from: stored.start ?? 0, until: place.next };
-    const next = await startOfLaterRecords(this.partition, range, storedMs);
+    // The timestamps are for a link that an earlier release has promoted, without a leap.
+    const byTime = await startOfLaterRecords(this.partition, range, storedMs);
+    const isCopied = await this.#row.isFromBeforeLeap();
+    const leap = isCopied ? await offsetOfLeap(this.partition) : undefined;
+    const next = Math.min(byTime, leap ?? Infinity);
     return { next, open: place.open.filter((offset) => offset < next) };
   }
 

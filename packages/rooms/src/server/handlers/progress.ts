@@ -6,6 +6,7 @@ import { PROGRESS_ROOM } from '../log/handler-rows.ts';
 import { mayHaveMovedSince } from '../log/lineage.ts';
 import type { Place } from '../log/log-port.ts';
 import type { RoomLogs } from '../log/room-logs.ts';
+import { offsetOfLeap } from './leaps.ts';
 import type { LogEnds } from './log-ends.ts';
 import type { CheckedHandler } from '../../app/rules.ts';
 import { storingTopicOf } from '../../app/tables.ts';
@@ -108,6 +109,13 @@ export class ProgressRow {
     const { state } = this.#logs;
     const row = await state.partition.row(PROGRESS_ROOM, this.#key);
     return row && (await mayHaveMovedSince(state, row.offset)) ? row.timestampMs : undefined;
+  }
+
+  /** Whether a link or a backup has brought the row here. */
+  async isFromBeforeLeap(): Promise<boolean> {
+    const { partition } = this.#logs.state;
+    const row = await partition.row(PROGRESS_ROOM, this.#key);
+    return row !== undefined && row.offset < ((await offsetOfLeap(partition)) ?? 0);
   }
 
   /** Returns what it has stored. Undefined if the row is not `expected` any more. */
