@@ -44,6 +44,10 @@ export const EARLIER_NOTE_COMMIT = `select from pg_catalog.pg_proc
 export const EARLIER_PUBLISH = `select from pg_catalog.pg_proc
   where pronamespace = to_regnamespace('odradek') and proname = 'publish' and prosrc like '%values ($1, $2, $3,%'`;
 
+/** Finds a `publish` that does not set `HAS_PUBLISHED`. That includes those which know no tables. */
+export const UNNOTED_PUBLISH: string = `select from pg_catalog.pg_proc
+  where pronamespace = to_regnamespace('odradek') and proname = 'publish' and strpos(prosrc, '${HAS_PUBLISHED}') = 0`;
+
 /** These run in the app's transactions. They only insert, so they neither wait nor conflict. */
 const OF_WRITERS = `
 ${PUBLISH}

@@ -10,10 +10,10 @@ import {
 } from './copies.ts';
 import {
   EARLIER_NOTE_COMMIT,
-  EARLIER_PUBLISH,
   FUNCTIONS,
   NOTE_COMMIT,
   PUBLISH,
+  UNNOTED_PUBLISH,
 } from './functions.ts';
 import {
   COMMIT_AT_ONCE,
@@ -79,7 +79,7 @@ const run = (statements: string): string => `execute $odradek_sql$${statements}$
 const mayRenew = (earlier: string): string => `exists (${earlier}
   and pg_has_role(proowner, 'usage') and has_schema_privilege(pronamespace, 'create'))`;
 
-const MAY_RENEW_PUBLISH = mayRenew(EARLIER_PUBLISH);
+const MAY_RENEW_PUBLISH = mayRenew(UNNOTED_PUBLISH);
 const MAY_RENEW_NOTE_COMMIT = mayRenew(EARLIER_NOTE_COMMIT);
 
 /**
