@@ -342,7 +342,7 @@ export class Cursors {
           topic,
           partitions: lost.map(({ partition }) => partition).join(),
           lastRoom: last.room,
-          lastAt: new Date(last.position / 100).toISOString(),
+          lastAtMs: Math.floor(last.position / 100),
         },
       );
     }

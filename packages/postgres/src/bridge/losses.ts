@@ -2,11 +2,10 @@
  * Tells a restore of the database from a restart: only after a restore does the log have a position that the database has never given.
  * Calls that pages had made on the lost state are then refused. So only topics with mutations in a database are examined.
  */
-import type { BridgePort, FoundLoss } from '@odradek/rooms/bridges';
+import type { BridgePort, FoundLoss, SourceLog } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { COLLECTOR_ROW } from '../schema/newest.ts';
-import { bookkeeping } from './connection.ts';
-import type { Cursors, Polled } from './cursors.ts';
+import { bookkeeping, type ReservedConnection } from './connection.ts';
 
 /** A position is at least this many times the time in milliseconds at which it was given. */
 const POSITIONS_PER_MS = 100;
@@ -14,6 +13,20 @@ const POSITIONS_PER_MS = 100;
 const SKEW_MS = 300_000;
 
 const IS_COLLECTED = `(select incarnation is not distinct from odradek.incarnation() from ${COLLECTOR_ROW} as it)`;
+
+/** What this file needs of the class `Cursors`, which calls it. */
+interface Cursors {
+  readonly sql: ReservedConnection;
+  readonly port: BridgePort;
+  readonly log: SourceLog;
+  readonly topics: readonly string[];
+  readonly rows: string;
+  readonly polling: string;
+}
+
+interface Polled {
+  readonly cursors: readonly { topic: string; generation: number; goal: number }[];
+}
 
 function topicsWithCalls({ app }: BridgePort): Set<string> {
   const all = [...(app.mutations?.values() ?? [])];

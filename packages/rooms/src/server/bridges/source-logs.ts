@@ -107,17 +107,9 @@ export function sourceLogs(
   // Among peers, the owner may not be the one that has answered `sync`.
   const whenRead = <T>(it: FollowedPartition, work: () => Promise<T>): Promise<T> =>
     isAlone && it.hasCaughtUp ? work() : it.whenSynced(work);
-  const position = readings.call('bridge position', async (request: PositionRequest, it) => {
-    const { room, witness } = request;
-    const source = sourceOf(request.source);
-    if (request.afterMs !== undefined) return lastPositionIn(it, source, request.afterMs);
-    const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
-    if (witness === undefined) return whenRead(it, last);
-    // After a failed search the store gives the answer, or reports why the log cannot be read.
-    const isFound = await searchLog(it, source, witness).catch(() => undefined);
-    if (isFound === undefined) return it.whenSynced(last);
-    return isFound ? witness.position : -1;
-  });
+  const position = readings.call('bridge position', (request: PositionRequest, it) =>
+    positionIn(it, request, whenRead),
+  );
   const effects = readings.call(
     'bridge effects',
     (request: InPartition & WithChanges & Partial<OfSource>, it) =>
@@ -198,6 +190,23 @@ export function sourceLogs(
       },
     }),
   };
+}
+
+async function positionIn(
+  partition: FollowedPartition,
+  request: PositionRequest,
+  whenRead: (partition: FollowedPartition, work: () => Promise<number>) => Promise<number>,
+): Promise<number> {
+  const { room, witness, afterMs } = request;
+  const source = sourceOf(request.source);
+  if (afterMs !== undefined) return lastPositionIn(partition, source, afterMs);
+  const last = (): Promise<number> =>
+    partition.ask(({ writes }) => writes.last(room, source.writer));
+  if (witness === undefined) return whenRead(partition, last);
+  // After a failed search the store gives the answer, or reports why the log cannot be read.
+  const isFound = await searchLog(partition, source, witness).catch(() => undefined);
+  if (isFound === undefined) return partition.whenSynced(last);
+  return isFound ? witness.position : -1;
 }
 
 /** A row that lacks the tag of its source is written again. Where a handler would take that for a change, it is adopted instead. */
