@@ -7,6 +7,7 @@ import { IS_EARLIER_SECOND } from '../upgrade/second-schema.ts';
 import type { BridgeStatus } from './api.ts';
 import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
 import type { Cursors } from './cursors.ts';
+import { noteMending } from './losses.ts';
 import { isBulkRunning } from './partial-rounds.ts';
 import { statusOf, type BridgeMetrics } from './status.ts';
 
@@ -35,9 +36,11 @@ export class Upkeep {
 
   async run(cursors: Cursors): Promise<void> {
     const { sql, port, guard } = cursors;
+    await noteMending(cursors);
     const snapshot = await sql.snapshot();
     const isPurgeDue = port.clock.monotonicMs() - this.#purgedMs >= PURGE_MS;
-    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !guard.hasDisputes)
+    const isGuardBusy = guard.hasDisputes || guard.rollCall.isOpen;
+    if (snapshot === this.#calm?.snapshot && !isPurgeDue && !isGuardBusy)
       return this.#metrics.update(this.#calm.status);
     const status = await statusOf(cursors);
     this.#metrics.update(status);
@@ -49,7 +52,8 @@ export class Upkeep {
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
     const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
-    this.#calm = isSettled && !isLimitDue && !isBehind ? { snapshot, status } : undefined;
+    this.#calm =
+      isSettled && !isLimitDue && !isBehind && !isGuardBusy ? { snapshot, status } : undefined;
   }
 
   /** Resolves with whether there is more to do. */

@@ -14,7 +14,8 @@ import type { StoredRow, UnmarkedRow, Witness } from './api.ts';
 import { ChangeWriter } from './change-writer.ts';
 import { sourceOf } from './chunks.ts';
 import { effectsOf, rowsOf } from './stored-rows.ts';
-import { searchLog } from './witnesses.ts';
+import { lastPositionIn, searchLog } from './witnesses.ts';
+import { noteMended, unmendedOf } from '../log/database-losses.ts';
 import { logIdOf } from '../log/log-id.ts';
 import { noteIncarnation } from '../log/lost-calls.ts';
 
@@ -34,6 +35,8 @@ interface WithChanges extends InTopic {
 interface PositionRequest extends InPartition, OfSource, InTopic {
   /** Only this write is sought, so a store that is being built is not awaited. Owners of earlier versions ignore it. */
   readonly witness?: Witness;
+  /** Asks as `lastPosition` does, for all rooms. Owners of earlier versions answer for the room, which has no name. */
+  readonly afterMs?: number;
 }
 
 interface RowsRequest extends InPartition, OfSource {
@@ -104,16 +107,9 @@ export function sourceLogs(
   // Among peers, the owner may not be the one that has answered `sync`.
   const whenRead = <T>(it: FollowedPartition, work: () => Promise<T>): Promise<T> =>
     isAlone && it.hasCaughtUp ? work() : it.whenSynced(work);
-  const position = readings.call('bridge position', async (request: PositionRequest, it) => {
-    const { room, witness } = request;
-    const source = sourceOf(request.source);
-    const last = (): Promise<number> => it.ask(({ writes }) => writes.last(room, source.writer));
-    if (witness === undefined) return whenRead(it, last);
-    // After a failed search the store gives the answer, or reports why the log cannot be read.
-    const isFound = await searchLog(it, source, witness).catch(() => undefined);
-    if (isFound === undefined) return it.whenSynced(last);
-    return isFound ? witness.position : -1;
-  });
+  const position = readings.call('bridge position', (request: PositionRequest, it) =>
+    positionIn(it, request, whenRead),
+  );
   const effects = readings.call(
     'bridge effects',
     (request: InPartition & WithChanges & Partial<OfSource>, it) =>
@@ -154,6 +150,13 @@ export function sourceLogs(
       hasWritten: async (topic, witness) =>
         (await position({ ...(await placeOf(witness.room, topic)), source, witness })) >=
         witness.position,
+      async lastPosition(topic, afterMs) {
+        await ready;
+        const places = logs
+          .allPartitionsOf(topic)
+          .map((it) => ({ ...it, room: '', source, afterMs }));
+        return Math.max(...(await Promise.all(places.map(position))));
+      },
       async sync(topic) {
         await ready;
         await Promise.all(logs.allPartitionsOf(topic).map(sync));
@@ -189,6 +192,23 @@ export function sourceLogs(
   };
 }
 
+async function positionIn(
+  partition: FollowedPartition,
+  request: PositionRequest,
+  whenRead: (partition: FollowedPartition, work: () => Promise<number>) => Promise<number>,
+): Promise<number> {
+  const { room, witness, afterMs } = request;
+  const source = sourceOf(request.source);
+  if (afterMs !== undefined) return lastPositionIn(partition, source, afterMs);
+  const last = (): Promise<number> =>
+    partition.ask(({ writes }) => writes.last(room, source.writer));
+  if (witness === undefined) return whenRead(partition, last);
+  // After a failed search the store gives the answer, or reports why the log cannot be read.
+  const isFound = await searchLog(partition, source, witness).catch(() => undefined);
+  if (isFound === undefined) return partition.whenSynced(last);
+  return isFound ? witness.position : -1;
+}
+
 /** A row that lacks the tag of its source is written again. Where a handler would take that for a change, it is adopted instead. */
 async function compare(
   { handledTopics, followedRows }: Services,
@@ -214,13 +234,18 @@ function stateOf(
   { holds, logs, clock }: Services,
   ready: Promise<void>,
   source: string,
-): Pick<SourceLog, 'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation'> {
+): Pick<
+  SourceLog,
+  'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation' | 'unmended' | 'noteMended'
+> {
   return {
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
-    noteIncarnation: (incarnation) =>
-      ready.then(() => noteIncarnation(logs, source, incarnation, clock.wallTimeMs())),
+    noteIncarnation: (incarnation, findLoss) =>
+      ready.then(() => noteIncarnation(logs, clock, source, incarnation, findLoss)),
+    unmended: () => ready.then(() => unmendedOf(logs, source)),
+    noteMended: (incarnation) => ready.then(() => noteMended(logs, clock, source, incarnation)),
     changeNote: (name, next) =>
       ready.then(() => logs.changeState(NOTES, `${source}/${name}`, next)),
   };

@@ -1,5 +1,6 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
+import type { HeaderInput } from '@odradek/protocol';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
@@ -33,13 +34,17 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
-import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
+import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
 import { rowsOfLostCall } from '../lost-writes.ts';
+import { whyUndone, type Arrival } from './undone-calls.ts';
 import { validateRows, type ChangedRow } from './validate-rows.ts';
 
 const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the arguments cannot be read' };
+
+/** Takes the place of a proof in the record of a call, so that a page which has missed the answer is told again. */
+export const PUBLISHED_LOST = 'published-lost';
 
 const QUOTING_ROWS = ['SchemaMismatch', 'InvalidRecord', 'RecordTooLarge'];
 
@@ -53,6 +58,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly keysProof?: string | undefined;
   /** Refuses a call in a database, unless an earlier attempt has committed. */
   readonly forbidden?: Refused | undefined;
+  /** Set if a page calls. */
+  readonly write?: SentWrite;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
@@ -76,6 +83,7 @@ export class CallRunner {
   readonly #services: Services;
   readonly #partition: FollowedPartition;
   readonly #call: Call;
+  readonly #arrival: Arrival;
   /** Whether the latest run has made the key of an event. */
   #hasAppended = false;
   #failures: CallFailures | undefined;
@@ -89,6 +97,7 @@ export class CallRunner {
     this.#services = services;
     this.#partition = partition;
     this.#call = call;
+    this.#arrival = { atMs: services.clock.wallTimeMs(), proofCount: partition.proofCount };
   }
 
   /** Whether a change of this row voids the latest run. Another server's event does, because its key may be later. */
@@ -238,7 +247,9 @@ export class CallRunner {
     if (answer.relayed !== undefined) {
       // Unless the log has lost the call, this ends it.
       await this.#partition.sync();
-      return { records: recordsOfGroup(room, [], groupCallOf(calling, answer.relayed.result)) };
+      const { result, hasPublished } = answer.relayed;
+      const notice = hasPublished ? await this.#noticeOfLoss(calling) : [];
+      return { records: recordsOfGroup(room, [], groupCallOf(calling, result), notice) };
     }
     if (await this.#partition.changes.until(calling.hasEnded, app.limits.ruleTimeoutMs))
       return { offset: -1 };
@@ -248,12 +259,27 @@ export class CallRunner {
     throw new Error(`no bridge has brought the rows of ${name}`);
   }
 
+  /** For a call that has published something, which no reconciliation brings back. */
+  async #noticeOfLoss({ room, writer, sequence, author }: Calling): Promise<HeaderInput[]> {
+    const found = await this.#partition.ask(({ writes }) =>
+      writes.find(room, writer.key, sequence),
+    );
+    if (typeof found === 'object') return [];
+    const { name } = this.mutation;
+    this.#services.warnings.warn(
+      'the log has lost a call of a mutation, as after a restore: what that has appended or published in Postgres is not repeated',
+      { mutation: name, room, user: author },
+      name,
+    );
+    return [textHeader(PROOF_HEADER, PUBLISHED_LOST)];
+  }
+
   /**
    * What goes wrong is logged here, because nobody may wait for the answer any more. `refusal` takes the place of the app's
    * function, so it does not count if an earlier attempt has committed.
    */
   async #runOutside(
-    { room, user, writer, sequence, author, allowance }: Calling,
+    { room, user, writer, sequence, author, allowance, write }: Calling,
     { args, follows }: Pick<GuardedOutsideCall<unknown>, 'args' | 'follows'>,
     refusal: Refused | undefined,
   ): ReturnType<OutsideFunction<unknown>> {
@@ -268,6 +294,10 @@ export class CallRunner {
         logId: (source) => logIdOf(this.#services, source),
         guarded: (run) =>
           refusal ? Promise.resolve(refusal) : guardedRun(refusalGuard, this.mutation, run),
+        whyUndone:
+          write &&
+          ((incarnation) =>
+            whyUndone(this.#services.logs, this.#partition, write, this.#arrival, incarnation)),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };
