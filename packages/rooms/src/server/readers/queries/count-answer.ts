@@ -3,11 +3,10 @@ import type { Summary } from '../../../queries/virtual-topic.ts';
 import { EMPTY_DIGEST } from '../../../records/digest.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
-import type { IndexCursor, Viewer } from '../../log/index-cursor.ts';
+import type { Viewer } from '../../log/index-cursor.ts';
 import type { LogRecord } from '../../log/log-record.ts';
 import type { SavedAnswer } from '../saved-request.ts';
 import {
-  cursorOf,
   viewerOf,
   type Answer,
   type Beginning,
@@ -15,38 +14,39 @@ import {
   type RowChange,
   type Tools,
 } from './answer.ts';
+import { CountingScan } from './counting-scan.ts';
 
 /** Counts once, and then adds the differences. */
 export class CountAnswer implements Answer {
   readonly digest: number = EMPTY_DIGEST;
   readonly #outlet: Outlet;
   readonly #selection: Selection;
-  #cursor: IndexCursor;
+  readonly #scan: CountingScan;
   #viewer: Viewer | undefined;
   #count: number;
 
   constructor(outlet: Outlet, selection: Selection, { saved }: Beginning) {
     this.#outlet = outlet;
     this.#selection = selection;
-    this.#cursor = cursorOf(outlet, selection);
+    this.#scan = new CountingScan(outlet, selection);
     this.#count = saved?.count ?? 0;
-    if (saved) this.#cursor.moveTo(undefined);
+    if (saved) this.#scan.cursor.moveTo(undefined);
   }
 
   get ranges(): readonly IndexRange[] {
-    return this.#cursor.ranges;
+    return this.#scan.cursor.ranges;
   }
 
   get bytes(): number {
-    return this.#cursor.bytes;
+    return this.#scan.bytes;
   }
 
   get isWasteful(): boolean {
-    return this.#cursor.isWasteful;
+    return this.#scan.cursor.isWasteful;
   }
 
   get hasWork(): boolean {
-    return !this.#cursor.isAll;
+    return !this.#scan.cursor.isAll;
   }
 
   get summary(): Summary {
@@ -59,17 +59,20 @@ export class CountAnswer implements Answer {
   }
 
   hasOnlyHiddenPartOf(row: LogRecord): boolean {
-    return this.#viewer !== undefined && this.#cursor.missesPartOf(row, this.#viewer);
+    return this.#viewer !== undefined && this.#scan.cursor.missesPartOf(row, this.#viewer);
   }
 
   doubt(): void {
-    this.#cursor = cursorOf(this.#outlet, this.#selection);
+    this.#scan.beginAgain();
     this.#count = 0;
   }
 
   apply({ before, after, from, to }: RowChange): void {
-    if (this.#cursor.find(before, from, this.#viewer)) this.#count--;
-    if (this.#cursor.find(after, to, this.#viewer)) this.#count++;
+    const removed = this.#scan.cursor.find(before, from, this.#viewer);
+    const added = this.#scan.cursor.find(after, to, this.#viewer);
+    if (!this.#scan.admits(removed, added)) return this.doubt();
+    if (removed) this.#count--;
+    if (added) this.#count++;
   }
 
   async work({ step }: Tools): Promise<void> {
@@ -82,8 +85,12 @@ export class CountAnswer implements Answer {
 
   /** One step of `work`. */
   scan(store: RoomStore, costMax: number): number {
-    const { count, cost } = this.#cursor.count(store, costMax, this.#viewer);
-    this.#count += count;
-    return cost;
+    const price = this.#scan.step(store, this.#viewer, () => {
+      const { count, cost } = this.#scan.cursor.count(store, costMax, this.#viewer);
+      this.#count += count;
+      return cost;
+    });
+    if (price === undefined) this.doubt();
+    return price ?? 1;
   }
 }

@@ -2,6 +2,19 @@
 
 export const KEPT_LENGTH = 1024;
 
+/**
+ * A window whose index keys have more than so many characters beyond `KEPT_LENGTH` keeps only their beginnings.
+ * It then has to read its rows again whenever one comes or changes. A scan parks an edge that is longer than this.
+ */
+export const LONG_CHARACTERS_MAX: number = 32 * 1024;
+
+/** To compute so many characters of an index key costs as much as to read one row. */
+export const CHARACTERS_PER_ROW = 2048;
+
+/** What a cursor's edge takes beyond the usual price of a query. */
+export const edgeBytesOf = ({ edge = '' }: { readonly edge: string | undefined }): number =>
+  2 * Math.max(0, edge.length - KEPT_LENGTH);
+
 /** A slice would keep the whole text alive. */
 export const copyOf = (slice: string): string => Array.from(slice).join('');
 

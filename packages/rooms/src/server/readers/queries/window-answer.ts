@@ -24,21 +24,12 @@ import {
   type SnapshotTools,
   type Tools,
 } from './answer.ts';
-import { KEPT_LENGTH, copyOf } from './long-keys.ts';
+import { CHARACTERS_PER_ROW, KEPT_LENGTH, LONG_CHARACTERS_MAX, copyOf } from './long-keys.ts';
 import { positionOf, summaryUpTo, tombstoneOf } from './made-records.ts';
 import type { PastRows } from './past-rows.ts';
 import { digestOfRows, lackedRows, seemsToHave } from './settled-rows.ts';
 import type { Lending } from './shared-rows.ts';
 import { WindowSnapshot, type Place } from './window-snapshot.ts';
-
-/**
- * A window whose index keys have more than so many characters beyond `KEPT_LENGTH` keeps only their beginnings.
- * It then has to read its rows again whenever one comes or changes.
- */
-const LONG_CHARACTERS_MAX = 32 * 1024;
-
-/** To compute so many characters of an index key costs as much as to read one row. */
-const CHARACTERS_PER_ROW = 2048;
 
 const excessOf = ({ indexKey }: Place): number =>
   indexKey.length > KEPT_LENGTH && indexKey.includes(TEXT_GOES_ON)

@@ -9,6 +9,7 @@ import type { IndexCursor, Viewer } from '../../../log/index-cursor.ts';
 import type { LogRecord } from '../../../log/log-record.ts';
 import { COSTS } from '../../../users/accounts.ts';
 import { cursorOf, type RowChange } from '../answer.ts';
+import { edgeBytesOf } from '../long-keys.ts';
 import { viewerIn, type Intervals, type LevelHost } from './level.ts';
 
 /** Of a probe without its ranges. */
@@ -32,7 +33,6 @@ interface Search {
 /** A `User` is a candidate. */
 export class Probes<User> {
   readonly step: Step;
-  bytes = 0;
   readonly #host: LevelHost;
   readonly #viewer: Viewer | undefined;
   readonly #onNews: (user: User) => void;
@@ -40,6 +40,7 @@ export class Probes<User> {
   readonly #all = new Map<string, Probe<User>>();
   /** The probes that are looking for a witness. A search begins with its first step. */
   readonly #searches = new Map<Probe<User>, Search | undefined>();
+  #probeBytes = 0;
 
   /** `onNews` gets each user of a link for which `has` may have changed. */
   constructor(host: LevelHost, step: Step, view: View, onNews: (user: User) => void) {
@@ -47,6 +48,12 @@ export class Probes<User> {
     this.#host = host;
     this.#viewer = viewerIn(host.outlet, step, view);
     this.#onNews = onNews;
+  }
+
+  /** The searches run one after another, so only the first has a cursor. */
+  get bytes(): number {
+    const [search] = this.#searches.values();
+    return this.#probeBytes + (search ? edgeBytesOf(search.cursor) : 0);
   }
 
   get hasWork(): boolean {
@@ -66,7 +73,7 @@ export class Probes<User> {
     const probe = { link, users: new Set([user]), intervals: [], witness: undefined };
     this.#all.set(part, probe);
     this.#searches.set(probe, undefined);
-    this.bytes += this.#bytesOf(link);
+    this.#probeBytes += this.#bytesOf(link);
   }
 
   release(link: string, user: User): void {
@@ -77,7 +84,7 @@ export class Probes<User> {
     this.#host.listen(this.step, probe.intervals, []);
     this.#all.delete(part);
     this.#searches.delete(probe);
-    this.bytes -= this.#bytesOf(probe.link);
+    this.#probeBytes -= this.#bytesOf(probe.link);
   }
 
   /** Takes any change of its table. */

@@ -22,7 +22,7 @@ import type { View } from '../../../admission/views.ts';
 import type { IndexCursor, PlacedRow, Viewer } from '../../../log/index-cursor.ts';
 import { LogRecord } from '../../../log/log-record.ts';
 import { cursorOf, type RowChange } from '../answer.ts';
-import { KEPT_LENGTH, beginningOf, edgeBehindBeginning } from '../long-keys.ts';
+import { KEPT_LENGTH, beginningOf, edgeBehindBeginning, edgeBytesOf } from '../long-keys.ts';
 import { sievedSummaryUpTo } from '../made-records.ts';
 import { viewerIn, type ChainLevel, type Intervals, type LevelHost } from './level.ts';
 import { Probes } from './probes.ts';
@@ -92,7 +92,8 @@ export class SievedLevel implements ChainLevel {
   }
 
   get bytes(): number {
-    return this.#probes.reduce((sum, { bytes }) => sum + bytes, this.#candidateBytes);
+    const ownBytes = this.#candidateBytes + edgeBytesOf(this.#cursor);
+    return this.#probes.reduce((sum, { bytes }) => sum + bytes, ownBytes);
   }
 
   get hasWork(): boolean {
