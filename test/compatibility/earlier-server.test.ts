@@ -3,16 +3,18 @@ import type { Cluster } from '@odradek/client';
 import { silentLogger } from '@odradek/ports';
 import type { startRoomServer } from '@odradek/rooms/server';
 import type { openStores } from '@odradek/rooms/store';
-import { defineApp, mutation, table, topic } from '@odradek/rooms/strict';
+import { defineApp, mutation, query, table, topic } from '@odradek/rooms/strict';
 import {
   ClientPage,
   backUp,
   startBoard,
   startClient,
+  watched,
   type RoomsWorld,
 } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
+import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
 
 interface EarlierServer {
@@ -24,10 +26,11 @@ interface EarlierServer {
 
 const book = topic<number>('book', { keep: 'latest' });
 const comments = table<string>(book, 'comments', { events: true });
+const links = table<{ url: string }>(book, 'links', { indexes: { byUrl: ['url'] } });
 const say = mutation('say', { topic: book, run: (tx) => tx.append(comments, 'hello') });
 const appOf = (define: typeof defineApp) =>
   define({
-    topics: { book, comments },
+    topics: { book, comments, links },
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: { firm: { read: () => true, mutations: [say] } },
   });
@@ -50,7 +53,7 @@ async function startEarlier(world: RoomsWorld) {
   });
   await world.result(server.ready);
   network.listen(process, { host: machine, port: ROOMS_PORT }, (connection) =>
-    server.accept(connection, async () => ({ user: { id: 'ann' } })),
+    server.accept(resumable(connection), async () => ({ user: { id: 'ann' } })),
   );
   return server;
 }
@@ -85,4 +88,57 @@ it('takes a lost call whose proof names the keys of its events', async () => {
   await world.wait(5000);
   const values = (await world.result(earlier.room('firm').read(comments))).map((it) => it.value);
   expect([values, page.errors]).toEqual([['hello'], []]);
+});
+
+it('refuses a query that is too long for it, and the page stays connected', async () => {
+  const world = await startBoard(appOf(defineApp), { sharesPartitions: false });
+  await world.result(world.servers[0]!.stop());
+  const earlier = await startEarlier(world);
+  const page = new ClientPage(world, 'ann');
+  const room = page.front().room('firm');
+  const from = (gte: string) =>
+    watched(query(room, links, { index: 'byUrl', where: { url: { gte } } }));
+  const [short, beforeHello] = [from('a'), from('a'.repeat(20_000))];
+  await page.lead();
+  await world.until(() => short().isReady);
+  const hellos = (): number => page.sent.filter(({ type }) => type === 'hello').length;
+  const helloCount = hellos();
+  const afterHello = from('"é'.repeat(100_000));
+  await world.result(earlier.room('firm').publish(links, { key: 'b', value: { url: 'b' } }));
+  await world.wait(60_000);
+  const error = {
+    errorName: 'InvalidRequest',
+    message: expect.stringContaining('too long for a server of 0.3.0'),
+  };
+  expect([beforeHello().error, afterHello().error]).toMatchObject([error, error]);
+  expect(short()).toMatchObject({ rows: [{ key: 'b' }], error: undefined });
+  expect(hellos()).toBe(helloCount);
+});
+
+/** As 76ae87ce saves it for a list that has failed. */
+const ERASURE_WATCH = {
+  id: 1000,
+  topic: 'book',
+  after: { offset: 0, timestampMs: 1 },
+  type: 'erasures',
+  nextOffset: -1,
+} as const;
+
+it('lets a page connect again that was suspended with a watch for erasures', async () => {
+  const world = await startBoard(appOf(defineApp), { sharesPartitions: false });
+  await world.result(world.servers[0]!.stop());
+  const earlier = await startEarlier(world);
+  const page = new ClientPage(world, 'ann');
+  const shown = watched(query(page.front().room('firm'), links, {}));
+  await page.lead();
+  await world.until(() => shown().isReady);
+  const hellos = (): number => page.sent.filter(({ type }) => type === 'hello').length;
+  const helloCount = hellos();
+  const [connection, saved] = [...(await world.result(earlier.suspension.suspend()))][0]!;
+  const rooms = saved.rooms.map((it) => ({ ...it, requests: [...it.requests, ERASURE_WATCH] }));
+  const identify = async () => ({ user: saved.user });
+  earlier.suspension.resume([{ connection, identify, saved: { ...saved, rooms } }]);
+  await world.result(earlier.room('firm').publish(links, { key: 'b', value: { url: 'b' } }));
+  await world.until(() => shown().rows.length === 1);
+  expect([hellos(), page.errors]).toEqual([helloCount + 1, []]);
 });

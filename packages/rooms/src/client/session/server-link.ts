@@ -175,13 +175,19 @@ export class ServerLink {
   ): OpenRequest {
     const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;
-    this.#requests.set(id, onAnswer);
-    if (rows && request.type === 'follow') this.lentRows.open(id, request, rows);
-    // A server of 0.3.0 would end the connection at a longer name. It refuses the beginning of one.
+    // A server of 0.3.0 would end the connection at a longer name. It refuses the beginning of one as malformed.
     const topic = request.topic.slice(
       0,
       this.welcome?.laterVersions ? undefined : EARLIER_NAME_LENGTH_MAX,
     );
+    const reason = 'the query is too long for a server of 0.3.0';
+    this.#requests.set(
+      id,
+      topic === request.topic
+        ? onAnswer
+        : (answer, body) => onAnswer({ ...answer, reason } as Answer, body),
+    );
+    if (rows && request.type === 'follow') this.lentRows.open(id, request, rows);
     if (!early) this.send({ ...request, topic, id });
     return {
       id,
