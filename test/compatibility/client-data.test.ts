@@ -14,7 +14,7 @@ import * as product from '../../packages/rooms/src/entry.ts';
 import { offline, open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ADDRESS, ROWS, appOf, ordersOf, shelfOf, staffOf } from './client-data/app.ts';
+import { ADDRESS, ROWS, appOf, linksOf, ordersOf, shelfOf, staffOf } from './client-data/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
@@ -108,6 +108,16 @@ it('a storage knows the URL parameters that are in doubt', async () => {
   expect(await shop.read('notes')).toEqual([]);
 });
 
+it('a storage knows that a token has led to another app', async () => {
+  const { data, clock, dial } = await start('token-strict-1e2bbdb0');
+  const storage = await storageWith(data.tables);
+  const claim = (token: number, by: typeof dial = noNetwork) =>
+    claimStorage(storage, { address: `${ADDRESS}?token=${token}`, clock, dial: by });
+  expect(await claim(1)).toBeUndefined();
+  expect(await claim(3)).toContain('is not known to be the same');
+  expect(await claim(3, dial)).toBeUndefined();
+});
+
 // The maker `made-at` has written both.
 it.each(['made-at-232611c3', 'held-writes-265795f5'])(
   'a write of %s knows the address at which it was made',
@@ -172,6 +182,27 @@ it('stored answers show offline, and an unsent call has the params of its room',
   expect(['a', 'b'].map((key) => lent.get(key)?.value)).toEqual([1, { name: 'shop' }]);
   await (await connect(await storageWith(data.tables))).front.flush();
   expect(await shop.count(loans)).toBe(2);
+});
+
+it('a stored window that names its last row is complete offline, and needs no repair', async () => {
+  const { app, links } = linksOf(product);
+  const { data, dial, connect } = await start('last-key-917aeb7d', app);
+  for (const network of [noNetwork, dial]) {
+    const { front, frames } = await connect(await storageWith(data.tables), network);
+    const stores = (['asc', 'desc'] as const).map((order) =>
+      product.query(front.room('shop'), links, { index: 'byUrl', limit: 2, order }),
+    );
+    for (const store of stores) store.subscribe(() => {});
+    await expect
+      .poll(() => stores.map((it) => it.getSnapshot()))
+      .toMatchObject([
+        { rows: [{ key: 'a' }, { key: 'b' }], hasMore: true, isComplete: true },
+        { rows: [{ key: 'e' }, { key: 'd' }], hasMore: true, isComplete: true },
+      ]);
+    if (network === dial)
+      await expect.poll(() => frames().match(/<- live/g)?.length).toBeGreaterThan(1);
+    expect(frames()).not.toMatch(/loads without a copy|is reset|differs=true/);
+  }
 });
 
 it('a stored row shows no default for its hidden field, and needs no repair', async () => {

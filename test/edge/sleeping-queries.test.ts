@@ -3,6 +3,7 @@ import { count, defineApp, query, topic } from '@odradek/rooms/strict';
 import { SeededRandom } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+import type { AnyTopic } from '../../packages/rooms/src/app/rules.ts';
 import { Desk, ROOM, TABLES, type Row, type TableName } from '../rooms/live-queries/desk.ts';
 import { FamilyDesk } from '../rooms/live-queries/family-desk.ts';
 import { modelOf, type Question } from '../rooms/model/questions.ts';
@@ -180,3 +181,49 @@ it('names the caller and the place of a call that wakes the object and fails', a
   expect(error.message).toMatch(/^[^[]+\[update: room .*, key "gone"\]$/);
   expect(error.stack).toContain('renameTicket');
 });
+
+it.each(['erased author', 'deleted room'])(
+  'sleeps while a list has lost its index, and then takes the rows of the %s from it',
+  async (what) => {
+    const indexed = topic('essays', { keep: 'latest', indexes: { byPoints: ['points'] } });
+    const appOf = (essays: AnyTopic) =>
+      defineApp({
+        topics: { essays },
+        authenticate: ({ headers }) => ({ id: headers.get('x-user')! }),
+        rooms: { team: { read: () => true, write: { essays: () => true } } },
+      });
+    const object = await VirtualObject.start({ app: appOf(indexed) });
+    const pupil = (await object.connect('pupil')).room('team');
+    const write = await object.result(pupil.publish(indexed, { key: 'a', value: { points: 1 } }));
+    await object.result(write.settled());
+    const list = query((await object.connect('parent')).room('team'), indexed, {
+      index: 'byPoints',
+    });
+    list.subscribe(() => {});
+    await object.until(() => list.getSnapshot().rows.length === 1);
+    await object.wait(60_000);
+
+    object.deploy({ app: appOf(topic('essays', { keep: 'latest' })) });
+    for (const link of object.links) link.close();
+    await object.wait(120_000);
+    expect(list.getSnapshot()).toMatchObject({ rows: [{ key: 'a' }], error: expect.anything() });
+
+    async function expectSleep(): Promise<void> {
+      const { events } = object;
+      await object.wait(600_000);
+      expect([object.timers.size, object.events]).toEqual([0, events]);
+    }
+    await expectSleep();
+    const { instances, links } = object;
+    const linkCount = links.length;
+    const { rooms } = object.server;
+    await object.result<unknown>(
+      what === 'erased author' ? rooms.eraseAuthor('pupil') : rooms.room('team').delete(),
+    );
+    await object.wait(1000);
+    expect(list.getSnapshot()).toMatchObject({ rows: [], error: expect.anything() });
+    expect([object.instances, links.length]).toEqual([instances + 1, linkCount]);
+    await object.wait(120_000);
+    await expectSleep();
+  },
+);

@@ -60,6 +60,17 @@ export function ordersOf({ defineApp, topic }: typeof Rooms, hasDefaults = true)
   return { app, orders };
 }
 
+/** For the commits that sort long texts. */
+export function linksOf({ defineApp, topic }: typeof Rooms) {
+  const links = topic('links', { keep: 'latest', partitions: 1, indexes: { byUrl: ['url'] } });
+  const app = defineApp({
+    topics: { links },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: { shop: { read: () => true } },
+  });
+  return { app, links, urlOf: (end: string): string => 'x'.repeat(300) + end };
+}
+
 export const appOf = ({ defineApp, topic }: typeof Rooms): Rooms.App =>
   defineApp({
     topics: [

@@ -17,7 +17,7 @@ async function until(isTrue) {
 }
 
 /** `dumps` has the tables after each transaction, as `[table, key, value]` in the text of `encodeValue`. */
-async function startClient({ product, url }) {
+async function startClient({ product, url }, query = '') {
   const [memory, entries, dumps] = [new product.MemoryStorage(), new Map(), []];
   const recording = (it) => ({
     ...it,
@@ -39,7 +39,7 @@ async function startClient({ product, url }) {
     });
   const host = { clock: product.createNodeClock(), random: product.createNodeRandom() };
   const dial = product.dialerOfRooms(url, host, 'websocket');
-  const options = { ...host, dial, storage: { transact }, address: product.ADDRESS };
+  const options = { ...host, dial, storage: { transact }, address: product.ADDRESS + query };
   const front = new product.RoomFront({ ...options, onError: assert.fail });
   const session = await product.RoomSession.open(options);
   product.linkDirectly(front, session);
@@ -173,6 +173,43 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** Two windows of two rows, each of which ends with a long text. */
+  async 'last-key'(stage) {
+    const { links, urlOf } = stage.product.linksOf(stage.product.rooms);
+    for (const key of 'dbeac') await stage.room.publish(links, { key, value: { url: urlOf(key) } });
+    const { front, session, dumps, room } = await startClient(stage);
+    const stores = ['asc', 'desc'].map((order) =>
+      stage.product.rooms.query(room, links, { index: 'byUrl', limit: 2, order }),
+    );
+    for (const store of stores) store.subscribe(() => {});
+    await until(() => stores.every((it) => it.getSnapshot().isComplete));
+    await Promise.all([front.close(), session.close()]);
+    return { tables: dumps.at(-1) };
+  },
+
+  /** A second tab has found that its token leads to another app. */
+  async 'token-strict'(stage) {
+    const { product } = stage;
+    const { front, session, dumps, options } = await startClient(stage, '?token=1');
+    await until(() => dumps.at(-1).includes('seenAtMs'));
+    const other = await product.startBroker({ app: product.appOf(product.rooms), port: 0 });
+    const site = createServer();
+    other.attach(site);
+    await once(site.listen(0, '127.0.0.1'), 'listening');
+    const url = `ws://127.0.0.1:${site.address().port}/bus`;
+    await product.claimStorage(options.storage, {
+      ...options,
+      address: `${product.ADDRESS}?token=2`,
+      dial: product.dialerOfRooms(url, options, 'websocket'),
+      isShared: async () => true,
+    });
+    await Promise.all([front.close(), session.close()]);
+    await other.stop();
+    site.close();
+    assert.match(dumps.at(-1), /"isTokenStrict":true/);
+    return { tables: dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -215,6 +252,7 @@ async function make(kind, writeProgram) {
   const describe = {
     answers: product.shelfOf,
     'hidden-default': product.staffOf,
+    'last-key': product.linksOf,
     'unsent-defaults': product.ordersOf,
   }[kind];
   const app = describe?.(product.rooms).app ?? product.appOf(product.rooms);
