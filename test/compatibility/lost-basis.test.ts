@@ -47,5 +47,5 @@ it('its lost update waits for the lost write that has made the row private', asy
   ann.setOffline(false);
   await world.wait(5000);
   expect(await stored()).toEqual({ isPrivate: true, title: 'secret' });
-  expect([ann.errors, bob.errors]).toEqual([[], []]);
+  expect([ann.errors, bob.errors]).toMatchObject([[], [{ errorName: 'AwaitsLostWrite' }]]);
 });

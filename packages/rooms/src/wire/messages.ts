@@ -57,7 +57,12 @@ export type RefusalName =
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];
 
 /** Why something waits. The server goes on trying. */
-export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable' | 'ServerOutdated';
+export type DelayName =
+  | 'RateLimited'
+  | 'RuleFailed'
+  | 'ClusterUnavailable'
+  | 'ServerOutdated'
+  | 'AwaitsLostWrite';
 
 /** These change nothing, so a page may send them before it knows who answers. */
 export type EarlyMessage =

@@ -37,7 +37,8 @@ describe('a lost write on a row that a lost write has made private', () => {
       }
       expect(await shownTo('ann')).toBe(before);
     }
-    expect([ann.refusals(), bob.refusals(), bob.page.errors]).toEqual([[], [], []]);
+    expect([ann.refusals(), bob.refusals()]).toEqual([[], []]);
+    expect(bob.page.errors.filter((it) => it.errorName !== 'AwaitsLostWrite')).toEqual([]);
   });
 
   it.each([

@@ -45,6 +45,8 @@ export abstract class View<V, Snapshot>
   /** The render that is under way, with the writes that were made since it has begun. */
   #rendering: { done?: MaybePromise<void>; readonly late: StoredWrite[] } | undefined;
   #current: Promise<void> = Promise.resolve();
+  /** Of the last render. It goes down if a restore has lost writes, which are then pending again. */
+  #ownSequence = 0;
   #isQueued = false;
   #isUntold = false;
   #isTelling = false;
@@ -160,6 +162,8 @@ export abstract class View<V, Snapshot>
   #writes(): Writes {
     const { mirror, user, patterns } = this.room;
     const { lastOffset, writer, ownSequence } = this.confirmedMarks();
+    if (ownSequence < this.#ownSequence) this.reruns++;
+    this.#ownSequence = ownSequence;
     return {
       lane: mirror.lanes.snapshot(this.lane),
       // A part of the app that is loaded later may bring more mutations.

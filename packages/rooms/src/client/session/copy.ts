@@ -400,6 +400,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.#fallBehind();
       this.tell();
     } else if (answer.type === 'live') {
+      // A restore may have lost own writes. They are pending again, and views must not take them for confirmed.
+      if (answer.ownSequence !== undefined || answer.isCompared) this.ownSequence = 0;
       const records = this.#commit(answer);
       this.phase = 'live';
       this.#awaitsServer = false;
@@ -474,8 +476,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     const { room, topic } = this.#lane;
     this.stored.draft = undefined;
     this.context.outbox.onTakenBack(this.#lane);
-    if (cause === 'changed') this.#restoredAt = this.#askedAt;
-    if (cause === 'changed') this.#doubted ??= this.stored.records.scan();
+    if (cause === 'changed') {
+      this.#restoredAt = this.#askedAt;
+      this.#doubted ??= this.stored.records.scan();
+      this.ownSequence = 0;
+    }
     if (cause !== 'behind')
       this.context.outbox.strip((write) => write.room === room && write.topic === topic);
     if (cause !== 'behind') this.context.cache.renewStamps();

@@ -19,6 +19,8 @@ export const REASONS: Readonly<Record<DelayName, string>> = {
   RuleFailed: 'a rule of the app has failed or is slow: the server tries again',
   ClusterUnavailable: 'the server cannot store records now: it tries again',
   ServerOutdated: 'this server has an older version of the app: the write waits for a newer one',
+  AwaitsLostWrite:
+    'a restore of the server may have lost changes on which this write depends: it waits up to a minute for them',
 };
 
 export const pageLimitsOf = (

@@ -44,6 +44,7 @@ export class Counters {
     'RuleFailed',
     'ClusterUnavailable',
     'ServerOutdated',
+    'AwaitsLostWrite',
   ]);
   readonly endings: Tally<Ending> = new Tally<Ending>([
     'Closed',

@@ -252,9 +252,8 @@ export class Lane {
     if (isVoid()) return this.#goOnAfter(SETTLED);
     if (write.takesTurn) this.#leaveRow(write);
     noteFailure(write);
-    const isAwaiting = error instanceof AwaitsLostWrite;
-    if (!isAwaiting) write.onDelay?.(delayOf(error), error);
-    const maxMs = isAwaiting ? AWAITING_MS_MAX : RETRY_MS_MAX;
+    write.onDelay?.(delayOf(error), error);
+    const maxMs = error instanceof AwaitsLostWrite ? AWAITING_MS_MAX : RETRY_MS_MAX;
     const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, maxMs);
     this.#goOnAfter(
       changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),
@@ -407,5 +406,6 @@ const markedIfUndone = (write: Write, verdict: Verdict): Decision =>
 function delayOf(error: unknown): DelayName {
   if (error instanceof OverRate) return 'RateLimited';
   if (error instanceof ServerOutdated) return 'ServerOutdated';
+  if (error instanceof AwaitsLostWrite) return 'AwaitsLostWrite';
   return error instanceof RuleFailed ? 'RuleFailed' : 'ClusterUnavailable';
 }
