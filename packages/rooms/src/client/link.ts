@@ -109,6 +109,8 @@ export interface Kinds {
           readonly hasRows?: boolean;
           /** As in the server's `records`. */
           readonly pastUpTo?: number | undefined;
+          /** As in `Reached`. */
+          readonly boundMs?: number | undefined;
         }
       /** With a `digest`, the loop's rows are right only if they have it. */
       | { readonly type: 'live'; readonly digest?: number | undefined }

@@ -206,8 +206,8 @@ export type FromPage =
       isCancelled?: boolean;
       removed?: readonly string[];
       /**
-       * The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). An update names
-       * none. Pages of earlier releases do not send the list.
+       * The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). An update or
+       * a call names none. Pages of earlier releases do not send the list.
        */
       defaults?: readonly string[];
       acceptedMs?: number;

@@ -60,6 +60,8 @@ export class BrokerNode {
   failure: string | undefined;
   /** The number of starts. */
   starts = 0;
+  /** For its next start: when its disk was restored from a backup. */
+  restoredMs: number | undefined;
   /** Starts what else runs in the broker's process. */
   onRunning: (process: Process, broker: Broker) => void = () => {};
   /** For its next start. Without them, it cannot copy from another cluster. */
@@ -139,6 +141,7 @@ export class BrokerNode {
       dialPeer: network.dialFrom(process),
       isReachable: this.#options.isTab !== true,
       probe,
+      restoredMs: this.restoredMs,
       ...(this.linkRunners && { linkRunners: this.linkRunners(process) }),
     });
     this.#broker = broker;

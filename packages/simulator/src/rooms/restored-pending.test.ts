@@ -27,8 +27,19 @@ const showAll = (room: Room) => [tasks, notes, replies].map((it) => watched(room
 const showQueries = (room: Room) =>
   [tasks, notes, replies].map((it) => watched(query(room, it, { limit: 100 })));
 
+function followAll(room: Room) {
+  return [tasks, notes, replies].map((it) => {
+    const ending = new AbortController();
+    const options = { from: 'earliest', signal: ending.signal, onReset() {} } as const;
+    void (async () => {
+      for await (const _ of room.follow(it, options));
+    })();
+    return { stop: () => ending.abort() };
+  });
+}
+
 /** Bob's page shows the rows. A restore takes some seconds. */
-async function startShowing(show: typeof showAll | typeof showQueries = showAll) {
+async function startShowing(show: (room: Room) => readonly { stop(): void }[] = showAll) {
   const it = await start();
   const stores = show(it.bob.room);
   await it.world.wait(5000);
@@ -182,6 +193,30 @@ describe('a write on a row that has lost its privacy', () => {
   );
 });
 
+describe('a tab that reads rows only with `follow`', () => {
+  it.each(WRITES)('has its pending write refused, and not the next: %s', async (_, write) => {
+    const { run, bob, accepted, shownTo, restore, hide } = await startShowing(followAll);
+    await hide();
+    await restore();
+    await run(write(bob.room));
+    await bob.comeBack();
+    expect([await shownTo('cat'), bob.refusals()]).toEqual([
+      expect.not.stringContaining(SECRET),
+      ['Superseded'],
+    ]);
+    await accepted(write(bob.room));
+  });
+
+  it('loses no write to a restore that has taken nothing that it had seen', async () => {
+    const { run, onServer, bob, restore } = await startShowing(followAll);
+    await restore();
+    for (const [, write] of WRITES) await run(write(bob.room));
+    await run(onServer().update(tasks, 'a', { title: 'changed since' }));
+    await bob.comeBack();
+    expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
+  });
+});
+
 it('a pending update waits for its lost row', async () => {
   const { world, run, ann, bob, accepted, shownTo, restore } = await startShowing();
   await accepted(ann.room.publish(tasks, { key: 'b', value: {} }));
@@ -205,6 +240,39 @@ it('pending writes that take nothing from lost ones go through at once', async (
   expect(await shownTo('cat')).toBe('[{"title":"changed"},{"of":"b"}]');
 });
 
+/** Changes the row until compaction has removed its first changes. */
+async function replaceAndCompact({
+  world,
+  run,
+  onServer,
+}: Pick<Awaited<ReturnType<typeof start>>, 'world' | 'run' | 'onServer'>): Promise<void> {
+  const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+  await run(
+    admin.alterConfig({ topic: 'tasks' }, { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' }),
+  );
+  for (const title of ['1', '2', '3', '4']) {
+    await run(onServer().update(tasks, 'a', { title }));
+    await world.wait(10_000);
+  }
+  await whileStopped(world, async () => {});
+}
+
+it.each([true, false])(
+  'compaction does not hide a restore (rows are shown: %s)',
+  async (isShown) => {
+    const { world, run, onServer, bob, shownTo, restore, hide, stores } = await startShowing();
+    await hide();
+    for (const { stop } of isShown ? [] : stores) stop();
+    await world.wait(PATIENCE_MS);
+    await restore();
+    for (const [, write] of WRITES) await run(write(bob.room));
+    await replaceAndCompact({ world, run, onServer });
+    await bob.comeBack(PATIENCE_MS);
+    expect(await shownTo('cat')).not.toContain(SECRET);
+    expect(bob.refusals()).toEqual(WRITES.map(() => 'Superseded'));
+  },
+);
+
 it.each([true, false])(
   'compaction does not pass for a restore (rows are shown: %s)',
   async (isShown) => {
@@ -214,15 +282,7 @@ it.each([true, false])(
     await world.wait(PATIENCE_MS);
     bob.page.setOffline(true);
     for (const [, write] of WRITES) await run(write(bob.room));
-    const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
-    await run(
-      admin.alterConfig({ topic: 'tasks' }, { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' }),
-    );
-    for (const title of ['1', '2', '3', '4']) {
-      await run(onServer().update(tasks, 'a', { title }));
-      await world.wait(10_000);
-    }
-    await whileStopped(world, async () => {});
+    await replaceAndCompact({ world, run, onServer });
     await bob.comeBack();
     expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
     expect(await shownTo('ann')).toContain(SECRET);

@@ -1,6 +1,7 @@
 /** Copies the disk of a world's only broker, and puts the copy back. */
 import { isOutdatedByRestore, isWorthCopying } from '@odradek/rooms/operator/files';
 import type { RoomsWorld } from '../rooms/rooms-world.ts';
+import { WALL_ORIGIN_MS } from '../time/virtual-clock.ts';
 
 /** Stops the broker and the room servers, and starts them again after the work. */
 export async function whileStopped(world: RoomsWorld, work: () => Promise<void>): Promise<void> {
@@ -16,11 +17,11 @@ const folderOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 /**
  * Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files.
- * With `isLogOnly`, it leaves the store of files as it is.
+ * With `isLogOnly`, it leaves the store of files as it is. With `isNoted`, the broker knows the time of the restore.
  */
 export async function backUp(
   world: RoomsWorld,
-  { isLogOnly = false }: { readonly isLogOnly?: boolean } = {},
+  { isLogOnly = false, isNoted = false }: Partial<Record<'isLogOnly' | 'isNoted', boolean>> = {},
 ): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   const files = new Map<string, Uint8Array>();
@@ -34,7 +35,10 @@ export async function backUp(
   });
   return () =>
     whileStopped(world, async () => {
-      for (const node of world.brokers) node.disk.replace();
+      for (const node of world.brokers) {
+        node.disk.replace();
+        if (isNoted) node.restoredMs = WALL_ORIGIN_MS + Math.ceil(world.scheduler.nowMs);
+      }
       for (const { store } of world.servers) store.lose();
       const restored = new Set(Array.from(blobs.keys(), folderOf));
       for (const key of isLogOnly ? [] : world.blobs.objects.keys())

@@ -10,6 +10,11 @@ import { ClientPage } from './client-page.ts';
 
 type Row = { title?: string; isPrivate?: boolean; of?: string };
 
+interface StartOptions {
+  readonly client?: ClientPage['client'];
+  readonly isNoted?: boolean;
+}
+
 export const SECRET = 'secret';
 const RETURN_MS = 5000;
 /** Longer than a lost write waits. */
@@ -66,13 +71,15 @@ const app = defineApp({
   },
 });
 
-export async function start() {
+/** `client` is that of Bob's page. Without `isNoted`, the backup is restored by other means than the command. */
+export async function start({ client, isNoted = true }: StartOptions = {}) {
   const settings = { 'log.cleaner.backoff.ms': '1000' };
   const { world, run, server } = await startAttachments(app, { settings });
   const onServer = () => server().room(ROOM);
 
   async function open(user: string) {
     const page = new ClientPage(world, user);
+    if (client && user === 'bob') page.client = client;
     const front = page.front();
     const refused: RefusedWrite[] = [];
     front.onRefused((write) => refused.push(write));
@@ -101,7 +108,7 @@ export async function start() {
   await run(onServer().publish(tasks, { key: 'a', value: { title: 'public' } }));
   await run(onServer().publish(notes, { key: 'old', value: { of: 'a' } }));
   const [ann, bob] = [await open('ann'), await open('bob')];
-  const restoreLog = await backUp(world);
+  const restoreLog = await backUp(world, { isNoted });
   async function restore(): Promise<void> {
     for (const { page } of [ann, bob]) page.setOffline(true);
     await restoreLog();

@@ -1,12 +1,14 @@
 import { ClientClosed } from '@odradek/client/client-errors';
 import { asyncIterator } from '@odradek/ports';
-import type { Position } from '../../records/room-record.ts';
+import { splitName } from '../../queries/tables.ts';
+import { STAMPED_MIN, type Position } from '../../records/room-record.ts';
 import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type { FollowOptions, RoomMessage } from '../api.ts';
 import { RoomError, type Failure } from '../errors.ts';
 import type { Update } from '../link.ts';
 import { bytesOf } from '../record-bytes.ts';
 import type { CopiedRecord } from '../storage/format.ts';
+import { reachedOf } from '../undone.ts';
 import { KnownRows } from './known-rows.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
 import { decodeMessage, eventIdOf, isNewer, skip } from './messages.ts';
@@ -14,6 +16,7 @@ import type { AnyTopic } from './messages.ts';
 import type { Wanted } from './wants.ts';
 
 type Item = { readonly id: string; readonly record: CopiedRecord } | 'reset';
+type RecordsUpdate = Extract<Update<'feed'>, { type: 'records' }>;
 
 /** With more in its buffer, a loop stops its feed. It asks for a new one when it has worked through the buffer. */
 const BUFFER_BYTES = 2 * 2 ** 20;
@@ -215,8 +218,7 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
         if (this.#isLive || this.#after === undefined)
           this.#completeAtMs = this.#room.clock.wallTimeMs();
         for (const record of update.records)
-          if (this.#advance(record, update.hasRows))
-            this.#add(eventIdOf(update.writer, record), record);
+          if (this.#advance(record, update)) this.#add(eventIdOf(update.writer, record), record);
           else if (this.#past) this.#keepPast(eventIdOf(update.writer, record), record);
         if (this.#rows?.isFull) {
           // The next feed tells the server that the loop cannot compare any more.
@@ -267,9 +269,13 @@ export class FollowLoop<V> implements AsyncIterator<RoomMessage<V>, undefined>, 
   }
 
   /** Notes that a record has arrived, and returns whether it is new to the loop. */
-  #advance(record: CopiedRecord, isRow: boolean | undefined): boolean {
+  #advance(record: CopiedRecord, { hasRows: isRow, boundMs }: RecordsUpdate): boolean {
     const { key, value, offset, timestampMs } = record;
-    // A server of an earlier release ends a repair with a record that is no row.
+    if (timestampMs >= STAMPED_MIN) {
+      const lane = { room: this.#room.name, topic: splitName(this.#topic.name)[0] };
+      this.#room.shownOffsets.reachUnderView(lane, reachedOf(record, Infinity, boundMs));
+    }
+    // Under a view, a position comes as a record that is no row. A server of an earlier release ends a repair with one.
     if (isRow && key === null) return false;
     const isAhead = offset > (this.#after?.offset ?? -1);
     if (isAhead) this.#after = { offset, timestampMs };

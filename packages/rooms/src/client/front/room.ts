@@ -250,7 +250,7 @@ export class FrontRoom implements api.Room {
   #write(topic: AnyTopic, encoded: MaybePromise<Encoded>, isCall = false): Promise<api.RoomWrite> {
     const place = this.#placeIn(topic);
     return this.front.publisher.publish(
-      whenKnown(encoded, (content) => ({ ...place, ...content })),
+      whenKnown(encoded, (content) => ({ ...place, ...(isCall && { defaults: [] }), ...content })),
       isCall,
       noteSeen(this.front, place),
     );

@@ -77,14 +77,19 @@ export class ShownOffsets {
     return this.#viewed.get(laneKeyOf(lane));
   }
 
-  /** A session of an earlier version tells only the offset. */
-  reach(lane: Lane, offset: number, reached: Reached | undefined): void {
+  /** Notes a state for `viewedIn` alone. */
+  reachUnderView(lane: Lane, reached: Reached | undefined): void {
     const viewed = this.viewedIn(lane);
     if (reached && (viewed || reached.timestampMs >= STAMPED_MIN)) {
       const isEarlier =
         viewed && (boundOf(reached) - boundOf(viewed) || reached.offset - viewed.offset) < 0;
       setLatest(this.#viewed, lane, isEarlier ? viewed : reached);
     }
+  }
+
+  /** A session of an earlier version tells only the offset. */
+  reach(lane: Lane, offset: number, reached: Reached | undefined): void {
+    this.reachUnderView(lane, reached);
     let state = { timestampMs: 0, atMs: Infinity, ...reached, offset };
     const passes = (one: Reached, other: Reached): boolean =>
       one.atMs >= other.atMs &&

@@ -62,7 +62,15 @@ export class Feed extends Part<'feed'> {
       const { writer } = this.context.outbox;
       const records = recordsOf(answer, body);
       const { pastUpTo } = answer;
-      interest.tell({ type: 'records', writer, records, hasRows: this.#hasRows, pastUpTo });
+      const { boundMs } = this.context.server;
+      interest.tell({
+        type: 'records',
+        writer,
+        records,
+        hasRows: this.#hasRows,
+        pastUpTo,
+        boundMs,
+      });
     } else if (answer.type === 'live') {
       if (answer.lacksNewer) this.tellOfNewer(interest);
       const isToCheck = (answer.compares || answer.isCompared) && !answer.isUnchecked;

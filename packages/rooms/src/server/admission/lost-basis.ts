@@ -59,6 +59,8 @@ export interface Based {
   readonly proofCount: number;
   /** A restore has taken something that the write depends on. */
   onUndone(): void;
+  /** Set for a pending write of a page that cannot say what its user had seen (connections/backlog.ts). Fails with `AwaitsLostWrite`. */
+  readonly hasSeenLostRecords: (() => Promise<boolean>) | undefined;
 }
 
 /** A deletion shows nobody anything, and a call in a database does not run again. */
@@ -90,6 +92,12 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   } else if (write.origin !== undefined || write.acceptedMs !== undefined) {
     const isMet = await meetsSeenRows(it, verdict, touched);
     if (!isMet && !('reason' in verdict)) return SEEN_LOST;
+  } else if (it.hasSeenLostRecords && !('reason' in verdict)) {
+    const needsRows = write.call !== undefined || neededBy(write, verdict, touched).length > 0;
+    if (touched.isGuarded && needsRows && (await it.hasSeenLostRecords())) {
+      it.onUndone();
+      return SEEN_LOST;
+    }
   }
   if ('reason' in verdict) return verdict;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
@@ -103,14 +111,14 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
 async function meetsSeenRows(
   { sender, partition, write, proofCount, onUndone }: Based,
   verdict: Accepted | Prepared | Refused,
-  { written, rows, ancestors, isGuarded }: Touched,
+  touched: Touched,
 ): Promise<boolean> {
+  const { written, ancestors, isGuarded } = touched;
   const seen = seenBy(write);
   const isRefused = 'reason' in verdict;
   if (seen === undefined) return true;
-  // Such a write takes nothing from the row that it replaces.
-  const isWhole = 'headers' in verdict && !write.removed && isSame(verdict.value!, write.value!);
-  const needed = isWhole ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
+  const isWhole = isWholeRow(write, verdict);
+  const needed = neededBy(write, verdict, touched);
   const keys = [...ancestors, ...[...needed, ...(isWhole ? [] : written)].map(({ key }) => key!)];
   const needs = {
     partition,
@@ -129,6 +137,17 @@ async function meetsSeenRows(
   if (presence === 'awaited') waitForLostWrite(sender, partition, write, seen[1]);
   return false;
 }
+
+/** Such a write takes nothing from the row that it replaces. */
+const isWholeRow = (write: SentWrite, verdict: Verdict): boolean =>
+  'headers' in verdict && !write.removed && isSame(verdict.value!, write.value!);
+
+const neededBy = (
+  write: SentWrite,
+  verdict: Verdict,
+  { rows, ancestors }: Touched,
+): readonly LogRecord[] =>
+  isWholeRow(write, verdict) ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
 
 const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
   one === other || (one.length === other.length && one.every((byte, at) => byte === other[at]));

@@ -64,7 +64,7 @@ export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence
     const row = present.get(hash);
     if (offset < 0 || (row?.offset === offset && row.timestampMs === timestampMs)) return true;
     if (await isNoted(resentTimeKeyOf(hash, timestampMs), 0)) return true;
-    return !(await isVersionUndone(claimed, { offset, timestampMs }, row));
+    return !(await isVersionUndone(claimed, { offset, timestampMs }, row, seen[0]));
   }
 
   const isNamed = ([hash, row]: [number, LogRecord]): boolean =>

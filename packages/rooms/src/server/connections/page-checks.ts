@@ -12,6 +12,7 @@ import type { Writer } from '../log/writes/write.ts';
 import { COSTS } from '../users/accounts.ts';
 import { forgetCalls } from '../users/rule-calls.ts';
 import { RuleLate, whyUnreadable, type RuleCaller } from '../users/rule-evaluator.ts';
+import type { Backlog } from './backlog.ts';
 import type { Membership } from './membership.ts';
 import type { Page } from './page.ts';
 import type { PageReads } from './page-reads.ts';
@@ -37,11 +38,13 @@ export class PageChecks {
   readonly #page: Page;
   readonly #reads: PageReads;
   readonly #writer: Writer;
+  readonly #backlog: Backlog | undefined;
   /** One for each open check. Undefined while there is none. */
   #callers: Set<RuleCaller> | undefined;
   #isReviewing = false;
 
-  constructor(page: Page, reads: PageReads, writer: Writer) {
+  constructor(page: Page, reads: PageReads, writer: Writer, backlog?: Backlog) {
+    this.#backlog = backlog;
     this.#writer = writer;
     this.#reads = reads;
     this.#page = page;
@@ -64,6 +67,7 @@ export class PageChecks {
     if (this.#callers && (this.#callers.size >= CHECKS_MAX || account.whyFull(bytes) !== undefined))
       return fail('too many checks wait');
     allowance.take('requestsPerSecond', Math.floor(receipts / RECEIPTS_PER_REQUEST));
+    if (check.type === 'check') this.#backlog?.onCheck();
     const caller = { services, who: account.id, onLateAnswer() {} };
     const callers = (this.#callers ??= new Set()).add(caller);
     account.heldBytes += bytes;
@@ -73,8 +77,12 @@ export class PageChecks {
       if (!app.topics.has(topic) && !(await otherTopics.read(topic)))
         return failRequest(this.#page, request, 'UnknownTopic', noSuchTopic(topic));
       const mayRead = await this.#mayRead(check.room, membership, caller);
-      if (check.type !== 'review') output.send(await this.#answer(check, mayRead));
-      else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
+      if (check.type !== 'review') {
+        const answer = await this.#answer(check, mayRead);
+        const isDropped = answer.type === 'checked' && answer.verdict === 'deleted';
+        if (check.type === 'check' && isDropped) this.#backlog?.notePosition(check);
+        output.send(answer);
+      } else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
       else {
         this.#isReviewing = true;
         await this.#review(check, mayRead).finally(() => (this.#isReviewing = false));

@@ -8,6 +8,7 @@ import { hasAnyView } from '../readers/queries/query-names.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
 import type { Writer } from '../log/writes/write.ts';
+import { Backlog } from './backlog.ts';
 import { Membership, type MembershipOwner } from './membership.ts';
 import { PageChecks } from './page-checks.ts';
 import { PagePresence } from './page-presence.ts';
@@ -70,6 +71,8 @@ export class PageRooms implements MembershipOwner {
   readonly #writer: Writer;
   readonly #memberships = new SmallMap<string, Membership>();
   readonly #reads: PageReads;
+  /** Undefined in an app without views, and after a suspension. */
+  #backlog: Backlog | undefined;
   #checks: PageChecks | undefined;
   #watches: PageWatches | undefined;
 
@@ -77,6 +80,7 @@ export class PageRooms implements MembershipOwner {
     this.#page = page;
     this.#writer = writer;
     this.#reads = new PageReads(page);
+    if (hasAnyView(page.services.app)) this.#backlog = new Backlog(page.services, writer.key);
   }
 
   /** A page without waiting writes may always send one, so that it never depends on the user's other pages. */
@@ -94,6 +98,8 @@ export class PageRooms implements MembershipOwner {
       case 'leave':
         return membership && this.#leave(membership);
       case 'follow':
+        this.#backlog?.notePosition(message);
+        return this.#reads.begin(message, membership);
       case 'older':
       case 'count':
         return this.#reads.begin(message, membership);
@@ -106,12 +112,10 @@ export class PageRooms implements MembershipOwner {
       case 'check':
       case 'review':
       case 'verify':
-        return void (this.#checks ??= new PageChecks(this.#page, this.#reads, this.#writer)).serve(
-          message,
-          membership,
-        );
+        this.#checks ??= new PageChecks(this.#page, this.#reads, this.#writer, this.#backlog);
+        return void this.#checks.serve(message, membership);
       case 'write':
-        this.writes ??= new PageWrites(this.#page, this.#writer, this.#memberships);
+        this.writes ??= new PageWrites(this.#page, this.#writer, this.#memberships, this.#backlog);
         return this.writes.add(message, body);
       case 'withdraw':
         return this.writes?.withdraw(message.sequence);
@@ -153,7 +157,7 @@ export class PageRooms implements MembershipOwner {
 
   /** Undefined while any part has work to do. */
   save(): SavedRoom[] | undefined {
-    const parts = [this.#reads, this.#checks, this.presence, this.#watches];
+    const parts = [this.#reads, this.#checks, this.presence, this.#watches, this.#backlog];
     if (this.writes?.isEmpty === false || parts.some((part) => part?.isBusy)) return undefined;
     const rooms: SavedRoom[] = [];
     for (const membership of this.#memberships.values()) {
@@ -175,6 +179,7 @@ export class PageRooms implements MembershipOwner {
 
   /** `isOld` tells whether the rules have to be asked again. Throws if the logs have changed. */
   resume({ rooms, isHidden }: SavedPage, isOld: boolean): void {
+    this.#backlog = undefined;
     if (isHidden) this.#usedPresence().setHidden(true);
     for (const room of rooms) {
       const membership = this.#add(room.name);
@@ -191,6 +196,7 @@ export class PageRooms implements MembershipOwner {
   }
 
   close(): void {
+    this.#backlog?.close();
     this.writes?.close();
     this.#checks?.close();
     for (const membership of this.#memberships.values()) this.#leave(membership);

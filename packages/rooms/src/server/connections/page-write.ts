@@ -32,6 +32,7 @@ import type { Allowance } from '../users/allowance.ts';
 import { RuleBroken, whyUnreadable } from '../users/rule-evaluator.ts';
 import { forgetCalls, type Caller } from '../users/rule-calls.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
+import type { Backlog } from './backlog.ts';
 import type { Membership } from './membership.ts';
 import { NAME_BYTES, heldBytesOf, type PageEntry, type PageLedger } from './page-ledger.ts';
 
@@ -53,6 +54,7 @@ const RULE_BROKEN: Refused = {
 export interface WriteOwner extends Pick<PageLedger<PageWrite>, 'page' | 'find' | 'delayed'> {
   readonly writer: Writer;
   readonly memberships: SmallMap<string, Membership>;
+  readonly backlog: Backlog | undefined;
   answer(write: PageWrite, outcome: Outcome): void;
 }
 
@@ -156,7 +158,9 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (!partition.hasRows && (this.isRepeated || this.acceptedMs !== undefined))
       this.claim = claimOfResent(this, this);
     if (this.isRepeated && partition.hasRows && this.#mayLoseFields) this.leftOut = 'unknown';
-    if (this.#plan.topicHasViews && (this.origin ?? this.acceptedMs) !== undefined) {
+    const mayPredateRestore =
+      (this.origin ?? this.acceptedMs) !== undefined || this.#owner.backlog?.has(this);
+    if (this.#plan.topicHasViews && mayPredateRestore) {
       this.#proofCount = partition.proofCount;
       this.mayBeUndone = true;
     }
@@ -291,7 +295,19 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const read = this.#runner?.read?.rows() ?? (row ? [row] : []);
     const [partition, plan] = [this.#partition, this.#plan];
     const onUndone = (): void => void (this.isUndone = true);
-    const based = { sender: this, partition, plan, write: this, read, onUndone };
+    const { backlog } = this.#owner;
+    const hasSeenLostRecords = backlog?.has(this)
+      ? () => backlog.hasSeenLostRecords(this)
+      : undefined;
+    const based = {
+      sender: this,
+      partition,
+      plan,
+      write: this,
+      read,
+      onUndone,
+      hasSeenLostRecords,
+    };
     return onItsBasis({ ...based, proofCount: this.#proofCount }, verdict);
   }
 

@@ -13,6 +13,7 @@ import type { Outcome, Writer } from '../log/writes/write.ts';
 import type { SmallMap } from '../small-map.ts';
 import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { forgetCalls } from '../users/rule-calls.ts';
+import type { Backlog } from './backlog.ts';
 import { LeftOutNotices } from './left-out-notices.ts';
 import type { Membership } from './membership.ts';
 import { PageLedger, REASONS } from './page-ledger.ts';
@@ -31,6 +32,7 @@ function subjectOf({ call, key }: PageWrite): string | undefined {
 export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
   readonly writer: Writer;
   readonly memberships: SmallMap<string, Membership>;
+  readonly backlog: Backlog | undefined;
   writtenCount = 0;
   /** That of the last write, which mostly serves the next one. */
   #plan: WritePlan | undefined;
@@ -38,10 +40,16 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
   #mixesTopics = false;
   #notices: LeftOutNotices | undefined;
 
-  constructor(page: Page, writer: Writer, memberships: SmallMap<string, Membership>) {
+  constructor(
+    page: Page,
+    writer: Writer,
+    memberships: SmallMap<string, Membership>,
+    backlog?: Backlog,
+  ) {
     super(page, page);
     this.writer = writer;
     this.memberships = memberships;
+    this.backlog = backlog;
   }
 
   get longestWaitMs(): number {
@@ -87,6 +95,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     this.#mixesTopics =
       this.newest !== undefined && (this.#mixesTopics || this.newest.topic !== topic);
     this.push(write);
+    this.backlog?.add(write);
     const problem = plan && problemOfWrite(app, plan, write);
     if (plan !== undefined && problem === undefined) {
       rechecks.expectRecord();
@@ -125,6 +134,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     const { sequence, room, topic } = write;
     assert(this.remove(write), 'a write is answered once');
     write.release();
+    this.backlog?.onAnswer(write, 'reason' in outcome);
     if ('offset' in outcome) {
       this.writtenCount++;
       counters.countWrite(topic, 'Written');

@@ -1,12 +1,14 @@
 /** Finds out whether a restore has undone what a page had seen. Compaction and retention must not pass for that. */
-import type { Position } from '../../records/room-record.ts';
+import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
+import { restoredMsOf } from './restore-time.ts';
 
 /** A time bound is the start of a second, and no restore is done within one. */
 const SECOND_MS = 1000;
 /** As far as Kafka lets the clock of a program be ahead by default. */
 const PROGRAM_AHEAD_MS = 3_600_000;
+const SERVER_AHEAD_MS = 10_000;
 
 /** What a page has said, with the `proofCount` of that moment. */
 export interface Claimed {
@@ -24,31 +26,62 @@ async function recordAt(
   return record?.mark === 'gap' ? undefined : record;
 }
 
-/** Whether the log has lost any record up to this offset. It then ends earlier, or has later records in their place. */
+/**
+ * Whether the log has lost any record up to this offset. It then ends earlier, or has later records in their place.
+ * If compaction may have removed those, any restore since then counts.
+ */
 export async function isUndoneUpTo(
   { partition, proofCount, boundMs }: Claimed,
   offset: number,
 ): Promise<boolean> {
   if (!(await partition.reach(offset, proofCount))) return true;
+  let hasGap = offset >= 0 && offset < partition.logStart;
   for (let step = 0; offset - step >= partition.logStart; step = 2 * step + 1) {
     const record = await recordAt(partition, offset - step);
+    hasGap ||= record === undefined;
     if (record === undefined) continue;
     const isOfServer = (record.writer ?? record.mark) !== undefined;
     if (record.timestampMs >= boundMs + (isOfServer ? SECOND_MS : PROGRAM_AHEAD_MS)) return true;
     if (isOfServer) break;
   }
-  return false;
+  return hasGap && (await restoredMsOf(partition)) > boundMs;
 }
 
-/** `present` is the version that the row has now, if that is known. */
+/** For the position of a copy or of a loop. */
+export async function isPositionUndone(
+  partition: FollowedPartition,
+  { offset, timestampMs }: Position,
+  proofCount: number,
+): Promise<boolean> {
+  if (timestampMs >= STAMPED_MIN) {
+    const boundMs = Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
+    const claimed = { partition, proofCount, boundMs };
+    if (!(await isUndoneUpTo(claimed, offset))) return false;
+    // This time is no true bound if the clock of another server is ahead.
+    const isCertain = await isUndoneUpTo(
+      { ...claimed, boundMs: boundMs + SERVER_AHEAD_MS },
+      offset,
+    );
+    return isCertain || (await restoredMsOf(partition)) > boundMs;
+  }
+  if (!(await partition.reach(offset, proofCount))) return true;
+  // This is the time of a record, to which a Kafka program can give any. So later records in front of it prove nothing alone.
+  const isRestored = (await restoredMsOf(partition)) > timestampMs;
+  return isRestored && isUndoneUpTo({ partition, proofCount, boundMs: timestampMs }, offset);
+}
+
+/** `present` is the version that the row has now, if that is known. The page had come up to the offset `reached`. */
 export async function isVersionUndone(
   claimed: Claimed,
   { offset, timestampMs }: Position,
   present: LogRecord | undefined,
+  reached: number,
 ): Promise<boolean> {
   const { partition, proofCount } = claimed;
   if (!(await partition.reach(offset, proofCount))) return true;
   const record = await recordAt(partition, offset);
   if (record !== undefined) return Math.abs(record.timestampMs - timestampMs) >= SECOND_MS;
-  return (present?.offset ?? offset) < offset || isUndoneUpTo(claimed, offset);
+  if ((present?.offset ?? offset) < offset) return true;
+  // Any later record that has survived shows that compaction has removed the version.
+  return (await isUndoneUpTo(claimed, offset)) && isUndoneUpTo(claimed, Math.max(offset, reached));
 }

@@ -6,11 +6,11 @@
  * has been renewed more often than its log says (docs/internals/files.md#claims).
  */
 import { bytesToHex } from '@noble/hashes/utils.js';
-import { Admin } from '@odradek/client';
 import type { BlobStore } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { stateTopicOf } from '../../log/create-topics.ts';
 import { identityOf } from '../../log/lineage.ts';
+import { askRestoredMs } from '../../log/restore-time.ts';
 import type { Services } from '../../services.ts';
 import type { StoreClaim } from '../api.ts';
 import { isFull } from '../contents/errors.ts';
@@ -18,7 +18,6 @@ import { isFull } from '../contents/errors.ts';
 /** A room of the state topic that no page can name. It has a `Claimant` for each identity of the app. */
 const CLAIMANTS = '\u0000claimants';
 /** An Odradek broker gives the time of its restore as this setting of any topic. */
-const RESTORED_KEY = 'odradek.restored.ms';
 const ID_BYTES = 12;
 const DIGITS_MAX = 15;
 
@@ -173,11 +172,9 @@ export class StoreClaims {
     return identityOf(logs.lineage, app.environment, clock.wallTimeMs()).id;
   }
 
-  async #restoredMs(): Promise<number> {
+  #restoredMs(): Promise<number> {
     const { app, cluster } = this.#services;
-    const topic = stateTopicOf(app.name);
-    const entries = await new Admin(cluster).describeConfig({ topic }, [RESTORED_KEY]);
-    return Number(entries.find(({ name }) => name === RESTORED_KEY)?.value ?? 0);
+    return askRestoredMs(cluster, stateTopicOf(app.name));
   }
 
   async #renewalsOf(id: string): Promise<number> {

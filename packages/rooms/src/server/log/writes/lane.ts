@@ -252,8 +252,9 @@ export class Lane {
     if (isVoid()) return this.#goOnAfter(SETTLED);
     if (write.takesTurn) this.#leaveRow(write);
     noteFailure(write);
-    write.onDelay?.(delayOf(error), error);
-    const maxMs = error instanceof AwaitsLostWrite ? AWAITING_MS_MAX : RETRY_MS_MAX;
+    const isAwaiting = error instanceof AwaitsLostWrite;
+    if (!isAwaiting || !error.isBrief) write.onDelay?.(delayOf(error), error);
+    const maxMs = isAwaiting ? AWAITING_MS_MAX : RETRY_MS_MAX;
     const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, maxMs);
     this.#goOnAfter(
       changes.until(isVoid, pauseMs + (error instanceof OverRate ? error.waitMs : 0)),

@@ -187,6 +187,13 @@ export class OverRate extends Error {
 /** A lost write depends on an earlier one, which another page may still send again. */
 export class AwaitsLostWrite extends Error {
   override readonly name = 'AwaitsLostWrite';
+  /** Such a wait is over before a notice would be of use. */
+  readonly isBrief: boolean;
+
+  constructor({ isBrief } = { isBrief: false }) {
+    super('the write depends on a lost one');
+    this.isBrief = isBrief;
+  }
 }
 
 /** The write, or its row, has a newer version than this server. It waits until the page reaches a newer one. */

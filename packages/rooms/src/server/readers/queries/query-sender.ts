@@ -176,6 +176,10 @@ export class QuerySender implements Outlet {
     }
     if (after === undefined && changes === false && differs !== undefined)
       this.#tell({ type: 'records', id: this.#id, isPartial: true, pastUpTo: last });
+    if (after === undefined && this.history && last >= 0) {
+      const position = blankRecord(stamped(positionOf(this.partition), NO_STAMP));
+      this.#membership.page.output.sendRecord(this.#id, position, true);
+    }
     if (after === undefined) return {};
     if (!differs && this.isComparable) this.#phase = 'resuming';
     return { after, differs, digest };
@@ -324,7 +328,9 @@ export class QuerySender implements Outlet {
     if (summary) this.#sendSummary(summary);
     // The last record of a plain copy is its position, unless that lies in front of a repair or an erasure.
     const needsBlank = !this.isPlain || this.#wasCompared || erasedAt > this.#reached;
-    const plain = this.wishes.changes && needsBlank ? moment.blank() : undefined;
+    // The tab of a loop under a view names it in its writes (wire/seen.ts).
+    const takesBlank = this.wishes.changes || this.history !== undefined;
+    const plain = takesBlank && needsBlank ? moment.blank() : undefined;
     const last =
       plain && this.isViewed
         ? blankRecord(stamped(plain, this.timeShift?.stamp ?? this.stamp))

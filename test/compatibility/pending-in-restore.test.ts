@@ -1,0 +1,105 @@
+/** A page of 2050c415 does not say what its user had seen. Its positions tell the server whether a restore has undone that. */
+import type { RefusedWrite } from '@odradek/rooms/client';
+import { watched } from '@odradek/simulator/testing/rooms';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { whileStopped } from '../../packages/simulator/src/testing/backups.ts';
+import {
+  SECRET,
+  SECRETS,
+  start,
+  tasks,
+} from '../../packages/simulator/src/testing/private-rows-world.ts';
+import type { EarlierClient } from '../rooms/model/releases/device.ts';
+import { storedData, type StoredFiles } from './stored-data.ts';
+
+const SETTLING_MS = 15_000;
+
+let earlier: EarlierClient;
+beforeAll(async () => {
+  const files = await storedData<StoredFiles>('rooms-client-2050c415');
+  earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
+});
+
+/** Bob has seen that the row is private, and is offline. */
+async function startHidden(isNoted = true) {
+  const it = await start({ client: earlier, isNoted });
+  const rows = watched(it.bob.room.rows(earlier.topic('tasks', { keep: 'latest' })));
+  await it.world.wait(5000);
+  await it.accepted(it.ann.room.update(tasks, 'a', { isPrivate: true }));
+  await it.world.wait(500);
+  expect(rows().rows.get('a')?.value.isPrivate).toBe(true);
+  it.bob.page.setOffline(true);
+  await it.world.wait(20_000);
+  const refill = () => it.run(it.onServer().publish(tasks, { key: 'other', value: {} }));
+  const outcome = async () => [(await it.shownTo('cat')).includes(SECRET), it.bob.refusals()];
+  return { ...it, rows, refill, outcome };
+}
+
+describe('a pending write of an earlier page on a row that has lost its privacy', () => {
+  it.each(SECRETS)('is refused, and can be resent at once: %s', async (_, write) => {
+    const { run, world, bob, restore, outcome } = await startHidden();
+    const refused: RefusedWrite[] = [];
+    bob.front.onRefused((it) => refused.push(it));
+    await run(write(bob.room));
+    await restore();
+    await bob.comeBack(0);
+    await world.until(() => refused.length > 0);
+    expect(await outcome()).toEqual([false, ['Superseded']]);
+    await run(refused[0]!.resend().then((it) => it.settled()));
+    expect(await outcome()).toEqual([true, ['Superseded']]);
+  });
+
+  it('is refused after a restore by other means, and a later write is not', async () => {
+    const { run, bob, accepted, restore, refill, outcome } = await startHidden(false);
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    await restore();
+    await refill();
+    await bob.comeBack(SETTLING_MS);
+    expect(await outcome()).toEqual([false, ['Superseded']]);
+    await accepted(bob.room.update(tasks, 'a', { title: 'seen in public' }));
+  });
+
+  it('is refused if the page does not show the rows any more', async () => {
+    const { run, world, bob, rows, restore, refill, outcome } = await startHidden();
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    rows.stop();
+    await world.wait(SETTLING_MS);
+    await restore();
+    await refill();
+    bob.page.crash();
+    await bob.page.lead();
+    await bob.comeBack(SETTLING_MS);
+    expect([await outcome(), bob.page.errors]).toEqual([[false, ['Superseded']], []]);
+  });
+
+  it('is refused behind many others, also if the connection is cut between them', async () => {
+    const { run, world, bob, restore, outcome } = await startHidden();
+    for (let n = 0; n < 200; n++) await run(bob.room.update(tasks, 'a', { title: SECRET + n }));
+    await restore();
+    await bob.comeBack(0);
+    await world.until(() => bob.refusals().length > 0);
+    bob.page.setOffline(true);
+    await world.wait(SETTLING_MS);
+    await bob.comeBack(0);
+    await run(bob.front.flush());
+    expect((await outcome())[0]).toBe(false);
+  });
+});
+
+it('an earlier page stores a pending write that needs no row', async () => {
+  const { run, bob, restore, outcome } = await startHidden();
+  await run(bob.room.publish(tasks, { key: 'a', value: { title: SECRET, isPrivate: true } }));
+  await restore();
+  await bob.comeBack();
+  expect([await outcome(), bob.front.getSnapshot().pending]).toEqual([[false, []], 0]);
+});
+
+it('an earlier page has nothing refused or held back after a restart', async () => {
+  const { run, world, bob, refill, shownTo } = await startHidden();
+  for (const [, write] of SECRETS) await run(write(bob.room));
+  await whileStopped(world, async () => {});
+  await refill();
+  await bob.comeBack(1000);
+  expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
+  expect(await shownTo('ann')).toContain(SECRET);
+});
