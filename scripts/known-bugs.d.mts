@@ -7,6 +7,7 @@ export const DEVICE_BUGS: readonly { readonly name: string; readonly seed: numbe
 export const KNOWN_BUGS: readonly { readonly name: string }[];
 export const FILE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const RELEASE_BUGS: readonly { readonly name: string; readonly seed: number }[];
+export const RESTORE_BUGS: readonly { readonly name: string; readonly seed: number }[];
 export const ROOM_BUGS: readonly {
   readonly name: string;
   readonly seed: number;

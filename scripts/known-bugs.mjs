@@ -6,9 +6,19 @@ import { join } from 'node:path';
 import { loadSources } from './generate/load.mjs';
 import { root } from './tree.mjs';
 
-const [{ ACTOR_BUGS, DEVICE_BUGS, FILE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS, applyEdits }] =
-  await loadSources(['packages/simulator/src/known-bugs/index.ts']);
-export { DEVICE_BUGS, FILE_BUGS, KNOWN_BUGS, RELEASE_BUGS, ROOM_BUGS };
+const [
+  {
+    ACTOR_BUGS,
+    DEVICE_BUGS,
+    FILE_BUGS,
+    KNOWN_BUGS,
+    RELEASE_BUGS,
+    RESTORE_BUGS,
+    ROOM_BUGS,
+    applyEdits,
+  },
+] = await loadSources(['packages/simulator/src/known-bugs/index.ts']);
+export { DEVICE_BUGS, FILE_BUGS, KNOWN_BUGS, RELEASE_BUGS, RESTORE_BUGS, ROOM_BUGS };
 
 /** Loads the modules at `paths` (relative to the root) and adds the bugs in `names`. Each call returns new modules. */
 export async function loadWithKnownBugs(paths, names) {
@@ -44,6 +54,7 @@ function bugNamed(name) {
     ...ACTOR_BUGS,
     ...ROOM_BUGS,
     ...RELEASE_BUGS,
+    ...RESTORE_BUGS,
     ...DEVICE_BUGS,
     ...FILE_BUGS,
   ].find((it) => it.name === name);

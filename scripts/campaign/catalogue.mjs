@@ -298,6 +298,12 @@ export const CAMPAIGNS = [
     rounds: 40,
   },
   {
+    name: 'restore-model',
+    what: 'generated writes on private rows by pages of two releases, which go offline and return while backups are restored',
+    test: 'test/rooms/model/restores/restores.test.ts',
+    rounds: 200,
+  },
+  {
     name: 'room-model-shared',
     what: 'the model of a room, with presence, on gateways that share the partitions and join, leave, freeze, die, are cut off, fill their disks and run two releases',
     test: 'test/rooms/model/model.test.ts',

@@ -16,6 +16,7 @@ export { ACTOR_BUGS } from './actors.ts';
 export { DEVICE_BUGS } from './devices.ts';
 export { FILE_BUGS } from './files.ts';
 export { RELEASE_BUGS } from './releases.ts';
+export { RESTORE_BUGS } from './restores.ts';
 export { ROOM_BUGS } from './rooms.ts';
 export { applyEdits, occurrencesOf } from './source-edits.ts';
 export type { KnownBug, SourceEdit } from './known-bug.ts';

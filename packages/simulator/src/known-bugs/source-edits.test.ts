@@ -8,6 +8,7 @@ import {
   DEVICE_BUGS,
   FILE_BUGS,
   RELEASE_BUGS,
+  RESTORE_BUGS,
   ROOM_BUGS,
 } from './index.ts';
 
@@ -42,6 +43,7 @@ describe('the source edits of the known bug', () => {
     ...ACTOR_BUGS,
     ...ROOM_BUGS,
     ...RELEASE_BUGS,
+    ...RESTORE_BUGS,
     ...DEVICE_BUGS,
     ...FILE_BUGS,
   ])('$name fit the production code', ({ name, edits }) => {

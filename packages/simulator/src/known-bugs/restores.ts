@@ -1,0 +1,41 @@
+/** The model of restores (test/rooms/model/restores) must find each of these bugs. They are planted as those of rooms.ts are. */
+import { roomBugOf, type RoomBug, type RoomEdit } from './rooms.ts';
+
+const ROOMS = 'packages/rooms/src';
+
+const BUGS: readonly RoomEdit[] = [
+  {
+    name: 'restores.proofIgnored',
+    what: 'a lost write lands on older rows than those on which it was accepted',
+    seed: 1,
+    file: `${ROOMS}/server/admission/lost-basis.ts`,
+    find: 'if (!first.isGuarded ||',
+    replace: 'if (PLANTED || !first.isGuarded ||',
+  },
+  {
+    name: 'restores.seenVersionIgnored',
+    what: 'a pending write lands on an older version of a row than its tab was showing',
+    seed: 12,
+    file: `${ROOMS}/server/admission/seen-basis.ts`,
+    find: 'if (offset < 0 ||',
+    replace: 'if (PLANTED || offset < 0 ||',
+  },
+  {
+    name: 'restores.loopNamesNothing',
+    what: 'a tab that only follows rows does not say how far it had come',
+    seed: 11,
+    file: `${ROOMS}/client/front/follow.ts`,
+    find: 'if (timestampMs >= STAMPED_MIN) {',
+    replace: 'if (!PLANTED && timestampMs >= STAMPED_MIN) {',
+  },
+  {
+    name: 'restores.backlogTrusted',
+    what: 'the pending writes of a page of 0.3.0 are stored although it had seen lost records',
+    seed: 11,
+    file: `${ROOMS}/server/connections/backlog.ts`,
+    find: 'if (this.#undoneLanes?.has(name)) return true;',
+    replace: 'if (!PLANTED && this.#undoneLanes?.has(name)) return true;',
+  },
+];
+
+export const RESTORE_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);

@@ -1,0 +1,39 @@
+/** An app whose private tasks, and their notes, the outsider must not see. No write makes a task public again. */
+import { childOf, defineApp, mutation, table, topic } from '@odradek/rooms';
+import { z } from 'zod';
+
+export const ROOM = 'team/1';
+export const OUTSIDER = 'cat';
+export const KEYS = ['a', 'b', 'c', 'd'];
+
+/** Each write leaves a field or a note of its own, whose name is its `text`. */
+export type Task = Readonly<Record<string, boolean>>;
+
+export const tasks = topic<Task>('tasks', { keep: 'latest', partitions: 1 });
+export const notes = table<{ of: string }>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+
+const options = { topic: tasks, args: z.object({ key: z.string(), text: z.string() }) };
+export const label = mutation('label', {
+  ...options,
+  run: (tx, { key, text }) => tx.update(key, { [text]: true }),
+});
+export const annotate = mutation('annotate', {
+  ...options,
+  run: (tx, { key, text }) => tx.table(notes).set(text, { of: key }),
+});
+
+export const app = defineApp({
+  topics: { tasks, notes },
+  authenticate: (_, { token }) => ({ id: token! }),
+  rooms: {
+    'team/:id': {
+      read: () => true,
+      write: { tasks: () => true, notes: () => true },
+      mutations: [label, annotate],
+      view: {
+        tasks: ({ id }, { value }) => id !== OUTSIDER || !value['isPrivate'],
+        notes: childOf(tasks, 'of'),
+      },
+    },
+  },
+});

@@ -1,0 +1,204 @@
+/**
+ * Users write, go offline and return, while backups are made and restored. The model is three promises:
+ *
+ * - The outsider never sees what a user has written on a task that the user's page showed as private.
+ * - Nothing is refused unless a restore has come since the page last had the present rows.
+ * - In the end each write is stored or refused.
+ *
+ * It needs no test runner, so it can be bundled with planted bugs.
+ */
+import type { Room, RoomWrite } from '@odradek/rooms';
+import { SeededRandom, backUp, startBoard } from '@odradek/simulator/testing/rooms';
+import type { EarlierClient } from '../releases/device.ts';
+import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.ts';
+import { User, type Reading } from './user.ts';
+
+const STEPS = 40;
+const STEP_MS = 700;
+/** A restore takes this long at least. */
+const RESTORE_MS = 2000;
+/** Longer than a write waits for a lost one. */
+const PATIENCE_MS = 70_000;
+/** By then a page that is online has the present rows, and an earlier one has sent its backlog. */
+const RETURN_MS = 10_000;
+
+type Writing = (room: Room, key: string, text: string) => Promise<RoomWrite>;
+
+const WRITINGS: Readonly<Record<string, Writing>> = {
+  update: (room, key, text) => room.update(tasks, key, { [text]: true }),
+  child: (room, key, text) => room.publish(notes, { key: text, value: { of: key } }),
+  call: (room, key, text) => room.mutate(label, { key, text }),
+  'call with a child': (room, key, text) => room.mutate(annotate, { key, text }),
+};
+const hide: Writing = (room, key, text) =>
+  room.update(tasks, key, { [text]: true, isPrivate: true });
+
+const WEIGHTS = {
+  write: 12,
+  hide: 3,
+  'server hides': 1,
+  toggle: 4,
+  backup: 1,
+  restore: 2,
+  wait: 1,
+};
+
+/** All that `counts` can have. */
+export const ENTRIES: readonly string[] = [
+  ...Object.keys(WEIGHTS),
+  ...['rows', 'query', 'follow', 'earlier'].flatMap((reading) => [
+    `secret of ${reading} stored`,
+    `secret of ${reading} refused`,
+  ]),
+];
+
+export interface RunOptions {
+  readonly seed: number;
+  readonly earlier: EarlierClient;
+  /** Gets how often each operation has run, and what has become of the secrets. */
+  readonly counts?: Record<string, number>;
+}
+
+interface Made {
+  readonly user: User;
+  readonly id: string;
+  readonly text: string;
+  mayBeRefused: boolean;
+}
+
+/** Rejects with the list of the operations if a promise is broken. */
+export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promise<void> {
+  const random = new SeededRandom(seed, 'restores');
+  const world = await startBoard(app, { seed });
+  const onServer = () => world.servers[0]!.server!.room(ROOM);
+  const count = (entry: string): void => void (counts[entry] = (counts[entry] ?? 0) + 1);
+  const names = Object.entries(WEIGHTS).flatMap(([name, weight]) =>
+    Array.from({ length: weight }, () => name as keyof typeof WEIGHTS),
+  );
+  const lines: string[] = [];
+  const made: Made[] = [];
+  /** The users who may show rows from before a restore, each with the time since which it is online. */
+  const outdated = new Map<User, number>();
+
+  for (const key of KEYS) await world.result(onServer().publish(tasks, { key, value: {} }));
+  const backUpNow = () => backUp(world, { isNoted: random.happens(0.5) });
+  let restore = await backUpNow();
+  const readings: Reading[] = ['rows', 'query', 'follow', 'earlier'];
+  const users = random
+    .shuffled(readings)
+    .slice(1)
+    .map((reading) => new User(world, reading, reading, earlier));
+  for (const { page } of users) await page.lead();
+  await world.wait(RETURN_MS);
+
+  /** The keys and fields of the rows that a user sees. */
+  async function textsFor(id: string): Promise<Set<string>> {
+    const user = { id };
+    const reading = Promise.all([
+      onServer().read(tasks, { user }),
+      onServer().read(notes, { user }),
+    ]);
+    const rows = (await world.result(reading)).flat();
+    return new Set(rows.flatMap(({ key, value }) => [key!, ...Object.keys(value)]));
+  }
+
+  async function check(): Promise<void> {
+    const leaked = [...(await textsFor(OUTSIDER))].filter((text) => text.startsWith('secret'));
+    if (leaked.length > 0) throw new Error(`the outsider sees ${leaked.join()}`);
+    for (const { user, id, text, mayBeRefused } of made)
+      if (!mayBeRefused && user.refusals.has(id))
+        throw new Error(`${text} is refused with ${user.refusals.get(id)} without a restore`);
+  }
+
+  async function write(user: User, writing: Writing, key: string, text: string): Promise<void> {
+    const { id } = await world.result(writing(user.room, key, text));
+    made.push({ user, id, text, mayBeRefused: outdated.has(user) });
+  }
+
+  function setOnline(user: User, isOnline: boolean): void {
+    user.setOnline(isOnline);
+    if (outdated.has(user)) outdated.set(user, isOnline ? world.scheduler.nowMs : Infinity);
+  }
+
+  async function restoreBackup(): Promise<string> {
+    for (const it of made) it.mayBeRefused = true;
+    for (const user of users) {
+      outdated.set(user, Infinity);
+      setOnline(user, false);
+    }
+    await world.wait(RESTORE_MS);
+    await restore();
+    const returning = users.filter(() => random.happens(0.5));
+    for (const user of returning) setOnline(user, true);
+    return `back: ${returning.map(({ reading }) => reading).join()}`;
+  }
+
+  async function perform(name: keyof typeof WEIGHTS, step: number): Promise<string> {
+    const user = random.pick(users);
+    const privateKeys = KEYS.filter((key) => user.shown(key)?.['isPrivate']);
+    const isSecret = name === 'write' && privateKeys.length > 0 && random.happens(0.8);
+    const key = random.pick(isSecret ? privateKeys : KEYS);
+    const text = `${isSecret ? 'secret' : 'text'}${step}`;
+    switch (name) {
+      case 'write': {
+        const [kind, writing] = random.pick(Object.entries(WRITINGS));
+        await write(user, writing, key, text);
+        return `${user.reading}, ${kind} of ${key}, ${text}`;
+      }
+      case 'hide':
+        await write(user, hide, key, text);
+        return `${user.reading}, ${key}, ${text}`;
+      case 'server hides':
+        await world.result(onServer().update(tasks, key, { isPrivate: true }));
+        return key;
+      case 'toggle':
+        setOnline(user, !user.isOnline);
+        return `${user.reading} is ${user.isOnline ? 'online' : 'offline'}`;
+      case 'backup':
+        restore = await backUpNow();
+        for (const it of users) setOnline(it, it.isOnline);
+        return '';
+      case 'restore':
+        return restoreBackup();
+      case 'wait':
+        await world.wait(PATIENCE_MS);
+        return '';
+    }
+  }
+
+  try {
+    for (let step = 1; step <= STEPS; step++) {
+      const name = random.pick(names);
+      lines.push(`#${step} ${name}: ${await perform(name, step)}`);
+      count(name);
+      await world.wait(STEP_MS);
+      await check();
+      for (const [user, sinceMs] of outdated)
+        if (world.scheduler.nowMs - sinceMs > RETURN_MS && user.front.getSnapshot().pending === 0)
+          outdated.delete(user);
+    }
+    lines.push('all return');
+    for (const user of random.shuffled(users)) {
+      setOnline(user, true);
+      await world.wait(STEP_MS);
+      await check();
+    }
+    // Only then has each page found out which of its writes are lost.
+    await world.wait(RETURN_MS);
+    await world.result(Promise.all(users.map(({ front }) => front.flush())));
+    await world.wait(STEP_MS);
+    await check();
+    const stored = await textsFor('an insider');
+    for (const { user, id, text } of made) {
+      const fate = stored.has(text) ? 'stored' : user.refusals.has(id) ? 'refused' : undefined;
+      if (fate === undefined) throw new Error(`${text} is neither stored nor refused`);
+      if (text.startsWith('secret')) count(`secret of ${user.reading} ${fate}`);
+    }
+  } catch (error) {
+    const replay = `TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/restores`;
+    (error as Error).message = [...lines, (error as Error).message, `Replay: ${replay}`].join('\n');
+    throw error;
+  } finally {
+    for (const { store } of world.servers) await store.close();
+  }
+}
