@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { backUp } from '../testing/backups.ts';
-import { ClientPage } from '../testing/client-page.ts';
+import { ClientPage, hideFields } from '../testing/client-page.ts';
 
 const RETURN_MS = 5000;
 
@@ -22,6 +22,7 @@ const say = mutation('say', {
   },
 });
 const remove = mutation('remove', { ...options, run: (tx, key) => tx.table(comments).delete(key) });
+const cite = mutation('cite', { ...options, run: (tx, key) => tx.set('cited', key) });
 
 async function start(hasView: boolean) {
   const handled = new Map<string, Set<string>>();
@@ -31,7 +32,7 @@ async function start(hasView: boolean) {
     rooms: {
       'team/:id': {
         read: () => true,
-        mutations: [say, remove],
+        mutations: [say, remove, cite],
         ...(hasView && { view: { comments: () => true } }),
       },
     },
@@ -72,14 +73,25 @@ async function start(hasView: boolean) {
       .sort(([one], [other]) => one.localeCompare(other));
   const [ann, bob] = [await open('ann'), await open('bob')];
   await accepted(ann.room.mutate(say, 'hello'));
-  const restoreLog = await backUp(world);
+  const restoreLog = await backUp(world, { isNoted: true });
   // Nobody resends these, so the later writes get other offsets.
   for (let n = 0; n < 9; n++) await run(onServer().publish(book, { key: 'x', value: `${n}` }));
   async function restore(): Promise<void> {
     for (const { page } of [ann, bob]) page.setOffline(true);
     await restoreLog();
   }
-  return { run, ann, bob, accepted, entriesOf, restore, handled };
+  /** Ann's page leaves before it gets the answer. Returns the key of the comment. */
+  async function sayUnanswered(text: string): Promise<string> {
+    const { length } = await entriesOf(comments);
+    ann.page.setOffline(true);
+    ann.page.onConnection = (connection) => hideFields(connection, ['sequence']);
+    await run(ann.room.mutate(say, text));
+    await ann.comeBack();
+    ann.page.setOffline(true);
+    ann.page.onConnection = () => {};
+    return (await entriesOf(comments))[length]![0];
+  }
+  return { run, onServer, sayUnanswered, ann, bob, accepted, entriesOf, restore, handled };
 }
 
 describe.each([false, true])('with a view: %s', (hasView) => {
@@ -117,6 +129,37 @@ describe.each([false, true])('with a view: %s', (hasView) => {
       for (const user of first === 'the author' ? [ann, bob] : [bob, ann]) await user.comeBack();
       expect((await entriesOf(comments)).map(([, text]) => text)).toEqual(['hello']);
       expect(bob.refusals()).toEqual([]);
+    },
+  );
+
+  describe.each(['lost', 'pending'])(
+    'a call without an answer, and a %s call with its key',
+    (state) => {
+      async function startNaming(naming: typeof remove | typeof cite) {
+        const it = await start(hasView);
+        const key = await it.sayUnanswered('insult');
+        if (state === 'lost') await it.accepted(it.bob.room.mutate(naming, key));
+        await it.restore();
+        if (state === 'pending') await it.run(it.bob.room.mutate(naming, key));
+        return it;
+      }
+
+      it.each([
+        ['the author', []],
+        ['the moderator', ['Superseded']],
+      ])('do not bring back a deleted event if %s returns first', async (first, refusals) => {
+        const { ann, bob, entriesOf } = await startNaming(remove);
+        for (const user of first === 'the author' ? [ann, bob] : [bob, ann]) await user.comeBack();
+        expect((await entriesOf(comments)).map(([, text]) => text)).toEqual(['hello']);
+        expect([ann.refusals(), bob.refusals()]).toEqual([refusals, []]);
+      });
+
+      it('leave a reference to the event that has come back', async () => {
+        const { run, onServer, ann, bob, entriesOf } = await startNaming(cite);
+        for (const user of [ann, bob]) await user.comeBack();
+        const cited = await run(onServer().get(book, 'cited'));
+        expect((await entriesOf(comments)).at(-1)).toEqual([cited?.value, 'insult']);
+      });
     },
   );
 });

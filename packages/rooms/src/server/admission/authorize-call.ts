@@ -47,6 +47,7 @@ export async function authorizeCall(
     return await runner.decide({
       ...{ writer, sequence, room, author, allowance, user: await sender.user() },
       acceptedMs: write.acceptedMs,
+      isRepeated: write.isRepeated,
       keysProof: sender.keysProof,
       forbidden,
       hasEnded: () => sender.hasEnded,

@@ -3,6 +3,7 @@ import type { PartitionStore } from '../../store/partition-store.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { changeIn, eventNameIn, ownerOf } from './change-marks.ts';
 import { TRACES_KEY, traceIn } from './erased-events.ts';
+import { deletedEventKeyOf } from './event-endings.ts';
 import {
   SERVER_WRITER,
   STREAM_STATE_KEY,
@@ -35,6 +36,8 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
         for (const key of [resentVersionKeyOf(tagOf(record)), resentTimeKeyOfRow(record)])
           state.writes.add(room, key, 0, offset);
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
+      if (isRemembered && record.value === null && replaced === undefined)
+        rememberDeletedEvent(state.writes, record);
       if (state.files) applyFiles(state, record, replaced);
       addContent(state, record);
     }
@@ -91,6 +94,11 @@ function rememberNotes(writes: Pick<RoomStore['writes'], 'add'>, record: LogReco
   const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
   if (awaited !== undefined)
     writes.add(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset);
+}
+
+function rememberDeletedEvent(writes: RoomStore['writes'], { room, key, offset }: LogRecord): void {
+  const name = deletedEventKeyOf(key!);
+  if (name !== undefined) writes.add(room, name, 0, offset);
 }
 
 function applyMark(state: RoomStore, mark: LogRecord, hasRows: boolean): void {

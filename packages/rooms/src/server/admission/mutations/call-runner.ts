@@ -3,7 +3,7 @@ import { SchemaMismatch } from '@odradek/client';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
-import { splitName } from '../../../queries/tables.ts';
+import { splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { PROOF_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
@@ -12,6 +12,7 @@ import type { GuardedOutsideCall } from '../../../mutations/outside-call.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
 import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
+import { KEYS_PER_ROW } from '../../log/index-cursor.ts';
 import { logIdOf } from '../../log/log-id.ts';
 import { textHeader } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
@@ -33,6 +34,7 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
+import { whyEventsGone, withPresentKeys, type RenamedCall } from '../renamed-events.ts';
 import { MAY_NOT_WRITE, refused } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -49,6 +51,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
+  /** Set if its page may have sent it before. */
+  readonly isRepeated?: boolean | undefined;
   /** Of a lost call that had appended events: a result of `proofOfKeys`. */
   readonly keysProof?: string | undefined;
   /** Refuses a call in a database, unless an earlier attempt has committed. */
@@ -117,12 +121,16 @@ export class CallRunner {
       calling.keysProof === undefined ? new Map() : provenKeys(prover, name, calling.keysProof);
     if (starts === undefined) return KEYS_UNPROVEN;
     let eventKeys: ReturnType<typeof eventKeysOf> | undefined;
+    const repeatedEvents: string[] = [];
     const storeErrors: unknown[] = [];
     const eventKeyOf = (number: number, table: string): string => {
       this.#hasAppended = true;
       eventKeys ??= eventKeysOf(this.#partition, room, calling, starts);
       try {
-        return eventKeys(splitName(table)[1], number);
+        const [, tableName] = splitName(table);
+        const key = eventKeys(tableName, number);
+        if (calling.isRepeated) repeatedEvents.push(storedKeyOf(tableName, key));
+        return key;
       } catch (error) {
         storeErrors.push(error);
         throw error;
@@ -147,11 +155,17 @@ export class CallRunner {
       onForgottenRead: (error: unknown) =>
         warn('a mutation that was refused has not awaited one of its reads', error),
     };
-    const drafted = await this.#ask(calling, (args) =>
+    const callPlace = { app, partition: this.#partition, room };
+    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
+    const call: RenamedCall =
+      calling.allowance === undefined
+        ? this.#call
+        : await withPresentKeys(callPlace, this.#call, acceptedMs !== undefined, onSearch);
+    const run = (args: unknown) =>
       runDraft(mutation, args, context, read, watch).then((it) =>
         'reason' in it ? this.#withoutHidden(calling, it) : it,
-      ),
-    );
+      );
+    const drafted = await this.#ask(calling, run, call);
     // The call waits for the store, whatever the app's function has made of the error.
     if (storeErrors.length > 0) throw storeErrors[0];
     if ('reason' in drafted && isOutage(drafted.cause)) {
@@ -161,6 +175,8 @@ export class CallRunner {
       });
     }
     if ('reason' in drafted) return this.#refusal(room, drafted);
+    const gone = repeatedEvents.length > 0 && (await whyEventsGone(callPlace, repeatedEvents));
+    if (gone) return gone;
     for (const { name } of drafted.tables.values())
       if (topicOrTable(app, name) === undefined)
         return this.#refusal(
@@ -177,6 +193,8 @@ export class CallRunner {
     const unread = new Set(
       acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
     );
+    // Such an event is older than its deletion, although it was stored later.
+    for (const key of call.renamed ?? []) if (changes.get(key) === null) unread.delete(key);
     const origin = { services: this.#services, allowance: calling.allowance };
     const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
     if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
@@ -291,10 +309,11 @@ export class CallRunner {
   async #ask<T>(
     { author, room }: Calling,
     run: (args: unknown) => Promise<T>,
+    call = this.#call,
   ): Promise<T | DraftRefused> {
     const { mutation } = this;
     const invoke = (): Promise<T | DraftRefused> =>
-      argumentsOf(mutation, this.#call).then(run, (error: unknown) => {
+      argumentsOf(mutation, call).then(run, (error: unknown) => {
         const refusal = refusalOf(this.#services, mutation.args, error);
         return error instanceof SchemaMismatch ? refusal : UNREADABLE;
       });
