@@ -32,7 +32,7 @@ const EVENT_DELETED: Refused = {
   reason: 'the server has lost this write, and one of its events was deleted since',
 };
 
-export interface CallPlace {
+interface CallPlace {
   readonly app: App;
   readonly partition: FollowedPartition;
   readonly room: string;
@@ -45,9 +45,11 @@ export interface RenamedCall extends Call {
 
 /** For a repeated call that has appended these events, by their stored keys. */
 export async function whyEventsGone(
-  { partition, room }: CallPlace,
+  partition: FollowedPartition,
+  room: string,
   keys: readonly string[],
 ): Promise<Refused | undefined> {
+  if (keys.length === 0) return undefined;
   const isDeleted = await partition.ask(({ writes }) =>
     keys
       .map(deletedEventKeyOf)

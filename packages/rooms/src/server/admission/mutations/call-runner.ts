@@ -18,7 +18,7 @@ import { textHeader } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
-import { Late } from '../../waiting.ts';
+import { Late, type MaybePromise } from '../../waiting.ts';
 import { recordsOfGroup } from '../../log/writes/record-group.ts';
 import {
   RuleFailed,
@@ -155,12 +155,7 @@ export class CallRunner {
       onForgottenRead: (error: unknown) =>
         warn('a mutation that was refused has not awaited one of its reads', error),
     };
-    const callPlace = { app, partition: this.#partition, room };
-    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
-    const call: RenamedCall =
-      calling.allowance === undefined
-        ? this.#call
-        : await withPresentKeys(callPlace, this.#call, acceptedMs !== undefined, onSearch);
+    const call = await this.#withPresentKeys(calling, read);
     const run = (args: unknown) =>
       runDraft(mutation, args, context, read, watch).then((it) =>
         'reason' in it ? this.#withoutHidden(calling, it) : it,
@@ -175,26 +170,18 @@ export class CallRunner {
       });
     }
     if ('reason' in drafted) return this.#refusal(room, drafted);
-    const gone = repeatedEvents.length > 0 && (await whyEventsGone(callPlace, repeatedEvents));
+    const gone = await whyEventsGone(this.#partition, room, repeatedEvents);
     if (gone) return gone;
-    for (const { name } of drafted.tables.values())
-      if (topicOrTable(app, name) === undefined)
-        return this.#refusal(
-          room,
-          failureOf(
-            mutation.name,
-            new RangeError(`the app has no table ${name}: add it to \`topics\``),
-          ),
-        );
+    const unknown = [...drafted.tables.values()].find(({ name }) => !topicOrTable(app, name));
+    if (unknown !== undefined) {
+      const error = new RangeError(`the app has no table ${unknown.name}: add it to \`topics\``);
+      return this.#refusal(room, failureOf(mutation.name, error));
+    }
     const stored = storedResult(drafted.result);
     if ('reason' in stored) return stored;
     const { changes } = drafted;
     // The quotas read rows, too.
-    const unread = new Set(
-      acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
-    );
-    // Such an event is older than its deletion, although it was stored later.
-    for (const key of call.renamed ?? []) if (changes.get(key) === null) unread.delete(key);
+    const unread = new Set(acceptedMs ? unreadKeysOf(changes, read, call) : []);
     const origin = { services: this.#services, allowance: calling.allowance };
     const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
     if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
@@ -221,6 +208,17 @@ export class CallRunner {
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result), proof) };
+  }
+
+  #withPresentKeys(
+    { room, allowance, acceptedMs }: Calling,
+    read: ReadRows,
+  ): MaybePromise<RenamedCall> {
+    // Only a page keeps a call beyond a restore.
+    if (allowance === undefined) return this.#call;
+    const place = { app: this.#services.app, partition: this.#partition, room };
+    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
+    return withPresentKeys(place, this.#call, acceptedMs !== undefined, onSearch);
   }
 
   #authorizeFiles(
@@ -355,6 +353,16 @@ export class CallRunner {
     return { errorName, reason };
   }
 }
+
+/** The deletion of a renamed event counts as having read it, because the event is older although it was stored later. */
+const unreadKeysOf = (
+  changes: ReadonlyMap<string, Uint8Array | null>,
+  read: ReadRows,
+  { renamed }: RenamedCall,
+): string[] =>
+  [...changes.keys()].filter(
+    (key) => !read.includes(key) && !(renamed?.has(key) && changes.get(key) === null),
+  );
 
 const groupCallOf = (
   { writer, sequence, author }: Calling,
