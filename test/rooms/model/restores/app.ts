@@ -1,5 +1,5 @@
 /** An app whose private tasks, and their notes, the outsider must not see. No write makes a task public again. */
-import { childOf, defineApp, mutation, table, topic } from '@odradek/rooms';
+import { childOf, defineApp, mutation, table, topic } from '@odradek/rooms/strict';
 import { z } from 'zod';
 
 export const ROOM = 'team/1';

@@ -7,7 +7,7 @@
  *
  * It needs no test runner, so it can be bundled with planted bugs.
  */
-import type { Room, RoomWrite } from '@odradek/rooms';
+import type { Room, RoomWrite } from '@odradek/rooms/client';
 import { SeededRandom, backUp, startBoard } from '@odradek/simulator/testing/rooms';
 import type { EarlierClient } from '../releases/device.ts';
 import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.ts';
@@ -99,7 +99,7 @@ export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promi
       onServer().read(notes, { user }),
     ]);
     const rows = (await world.result(reading)).flat();
-    return new Set(rows.flatMap(({ key, value }) => [key!, ...Object.keys(value)]));
+    return new Set(rows.flatMap(({ key, value }) => [key!, ...Object.keys(value!)]));
   }
 
   async function check(): Promise<void> {

@@ -1,6 +1,6 @@
 /** One user's page, which reads the tasks in one of several ways. */
-import { query, type Room } from '@odradek/rooms';
-import type { RoomFront } from '@odradek/rooms/client';
+import type { Room, RoomFront } from '@odradek/rooms/client';
+import { query } from '@odradek/rooms/strict';
 import { ClientPage, watched, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import type { EarlierClient } from '../releases/device.ts';
 import { ROOM, tasks, type Task } from './app.ts';
