@@ -37,8 +37,7 @@ describe('a lost write on a row that a lost write has made private', () => {
       }
       expect(await shownTo('ann')).toBe(before);
     }
-    expect([ann.refusals(), bob.refusals()]).toEqual([[], []]);
-    expect(bob.page.errors.filter((it) => it.errorName !== 'AwaitsLostWrite')).toEqual([]);
+    expect([ann.refusals(), bob.refusals(), bob.page.errors]).toEqual([[], [], []]);
   });
 
   it.each([

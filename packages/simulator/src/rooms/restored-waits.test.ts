@@ -48,8 +48,7 @@ describe.each([
 
     await ann.comeBack();
     expect([pendingTitles(stores), pending(), status().reason]).toEqual([[], [], undefined]);
-    expect(bob.page.errors).toMatchObject([{ errorName: 'AwaitsLostWrite' }]);
-    expect(bob.refusals()).toEqual([]);
+    expect([bob.page.errors, bob.refusals()]).toEqual([[], []]);
   });
 });
 

@@ -58,6 +58,7 @@ const COPY_BYTES = 64 * 2 ** 20;
 /** The same error of the same room is reported at most this often. */
 const REPORT_MS = 5_000;
 const REPORTS_MAX = 100;
+const LIMITED_DELAYS = ['RateLimited', 'AwaitsLostWrite'];
 
 export class RoomSession {
   readonly #options: SessionOptions;
@@ -240,8 +241,8 @@ export class RoomSession {
       if (room !== undefined) this.#rooms.receive(room, message);
     } else if ('room' in message) {
       this.#rooms.receive(message.room, message);
-      // Without a view of the room, nobody would learn why a write waits.
-      if (message.type === 'delayed' && message.errorName !== 'RateLimited')
+      // Without a view of the room, nobody would learn why a write waits. Some waits end by themselves.
+      if (message.type === 'delayed' && !LIMITED_DELAYS.includes(message.errorName))
         this.#report({ ...message, reason: `waits: ${message.reason}` }, message.room);
     }
   }
