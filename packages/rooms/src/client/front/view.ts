@@ -45,8 +45,8 @@ export abstract class View<V, Snapshot>
   /** The render that is under way, with the writes that were made since it has begun. */
   #rendering: { done?: MaybePromise<void>; readonly late: StoredWrite[] } | undefined;
   #current: Promise<void> = Promise.resolve();
-  /** Of the last render. It goes down if a restore has lost writes, which are then pending again. */
-  #ownSequence = 0;
+  /** The first write that a restore had lost, when the view last ran all writes again for that reason. */
+  #firstLost: StoredWrite | undefined;
   #isQueued = false;
   #isUntold = false;
   #isTelling = false;
@@ -162,10 +162,16 @@ export abstract class View<V, Snapshot>
   #writes(): Writes {
     const { mirror, user, patterns } = this.room;
     const { lastOffset, writer, ownSequence } = this.confirmedMarks();
-    if (ownSequence < this.#ownSequence) this.reruns++;
-    this.#ownSequence = ownSequence;
+    const lane = mirror.lanes.snapshot(this.lane);
+    const [next] = lane.scan({ after: ownSequence }, 1);
+    // The copy may have counted a lost write as confirmed until now. A rerun can change the marks, so there is only one.
+    const isLeftOut = next?.acceptedMs && !next.outcome && !this.store.layers.get(next.sequence);
+    if (isLeftOut && next !== this.#firstLost) {
+      this.#firstLost = next;
+      this.reruns++;
+    }
     return {
-      lane: mirror.lanes.snapshot(this.lane),
+      lane,
       // A part of the app that is loaded later may bring more mutations.
       basis: `${mirror.writer} ${this.topic.mutations?.size} ${user()?.id} ${patterns()} ${this.reruns}`,
       isConfirmed: ({ sequence, outcome }) =>
