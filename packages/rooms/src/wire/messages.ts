@@ -57,7 +57,12 @@ export type RefusalName =
 export type Receipt = readonly [sequence: number, offset: number, acceptedMs: number];
 
 /** Why something waits. The server goes on trying. */
-export type DelayName = 'RateLimited' | 'RuleFailed' | 'ClusterUnavailable' | 'ServerOutdated';
+export type DelayName =
+  | 'RateLimited'
+  | 'RuleFailed'
+  | 'ClusterUnavailable'
+  | 'ServerOutdated'
+  | 'AwaitsLostWrite';
 
 /** These change nothing, so a page may send them before it knows who answers. */
 export type EarlyMessage =
@@ -201,8 +206,8 @@ export type FromPage =
       isCancelled?: boolean;
       removed?: readonly string[];
       /**
-       * The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). An update names
-       * none. Pages of earlier releases do not send the list.
+       * The fields of a whole value that only have a default of the page's schema (records/field-paths.ts). An update or
+       * a call names none. Pages of earlier releases do not send the list.
        */
       defaults?: readonly string[];
       acceptedMs?: number;

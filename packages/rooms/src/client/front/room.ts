@@ -252,8 +252,9 @@ export class FrontRoom implements api.Room {
     const place = this.#placeIn(topic);
     const states = isCall ? this.front.shownOffsets.reachedIn(place) : [];
     const shown = states[0] && { origin: `[${Math.max(...states.map(boundOf))}]` };
+    const ofCall = isCall && { defaults: [], ...shown };
     return this.front.publisher.publish(
-      whenKnown(encoded, (content) => ({ ...place, ...shown, ...content })),
+      whenKnown(encoded, (content) => ({ ...place, ...ofCall, ...content })),
       isCall,
       noteSeen(this.front, place),
     );

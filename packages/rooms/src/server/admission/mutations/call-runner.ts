@@ -4,7 +4,7 @@ import type { HeaderInput } from '@odradek/protocol';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
-import { splitName } from '../../../queries/tables.ts';
+import { splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { PROOF_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
@@ -13,12 +13,13 @@ import type { GuardedOutsideCall } from '../../../mutations/outside-call.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
 import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
+import { KEYS_PER_ROW } from '../../log/index-cursor.ts';
 import { logIdOf } from '../../log/log-id.ts';
 import { textHeader } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
-import { Late } from '../../waiting.ts';
+import { Late, type MaybePromise } from '../../waiting.ts';
 import { recordsOfGroup } from '../../log/writes/record-group.ts';
 import {
   RuleFailed,
@@ -34,6 +35,7 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
+import { whyEventsGone, withPresentKeys, type RenamedCall } from '../renamed-events.ts';
 import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -54,6 +56,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly allowance?: Allowance;
   /** Set if a restored cluster has lost the call. */
   readonly acceptedMs?: number | undefined;
+  /** Set if its page may have sent it before. */
+  readonly isRepeated?: boolean | undefined;
   /** Of a lost call that had appended events: a result of `proofOfKeys`. */
   readonly keysProof?: string | undefined;
   /** Refuses a call in a database, unless an earlier attempt has committed. */
@@ -126,12 +130,16 @@ export class CallRunner {
       calling.keysProof === undefined ? new Map() : provenKeys(prover, name, calling.keysProof);
     if (starts === undefined) return KEYS_UNPROVEN;
     let eventKeys: ReturnType<typeof eventKeysOf> | undefined;
+    const repeatedEvents: string[] = [];
     const storeErrors: unknown[] = [];
     const eventKeyOf = (number: number, table: string): string => {
       this.#hasAppended = true;
       eventKeys ??= eventKeysOf(this.#partition, room, calling, starts);
       try {
-        return eventKeys(splitName(table)[1], number);
+        const [, tableName] = splitName(table);
+        const key = eventKeys(tableName, number);
+        if (calling.isRepeated) repeatedEvents.push(storedKeyOf(tableName, key));
+        return key;
       } catch (error) {
         storeErrors.push(error);
         throw error;
@@ -156,11 +164,12 @@ export class CallRunner {
       onForgottenRead: (error: unknown) =>
         warn('a mutation that was refused has not awaited one of its reads', error),
     };
-    const drafted = await this.#ask(calling, (args) =>
+    const call = await this.#withPresentKeys(calling, read);
+    const run = (args: unknown) =>
       runDraft(mutation, args, context, read, watch).then((it) =>
         'reason' in it ? this.#withoutHidden(calling, it) : it,
-      ),
-    );
+      );
+    const drafted = await this.#ask(calling, run, call);
     // The call waits for the store, whatever the app's function has made of the error.
     if (storeErrors.length > 0) throw storeErrors[0];
     if ('reason' in drafted && isOutage(drafted.cause)) {
@@ -170,22 +179,18 @@ export class CallRunner {
       });
     }
     if ('reason' in drafted) return this.#refusal(room, drafted);
-    for (const { name } of drafted.tables.values())
-      if (topicOrTable(app, name) === undefined)
-        return this.#refusal(
-          room,
-          failureOf(
-            mutation.name,
-            new RangeError(`the app has no table ${name}: add it to \`topics\``),
-          ),
-        );
+    const gone = await whyEventsGone(this.#partition, room, repeatedEvents);
+    if (gone) return gone;
+    const unknown = [...drafted.tables.values()].find(({ name }) => !topicOrTable(app, name));
+    if (unknown !== undefined) {
+      const error = new RangeError(`the app has no table ${unknown.name}: add it to \`topics\``);
+      return this.#refusal(room, failureOf(mutation.name, error));
+    }
     const stored = storedResult(drafted.result);
     if ('reason' in stored) return stored;
     const { changes } = drafted;
     // The quotas read rows, too.
-    const unread = new Set(
-      acceptedMs ? [...changes.keys()].filter((key) => !read.includes(key)) : [],
-    );
+    const unread = new Set(acceptedMs ? unreadKeysOf(changes, read, call) : []);
     const origin = { services: this.#services, allowance: calling.allowance };
     const changed = await validateRows(origin, mutation.topic.name, room, drafted, read);
     if ('reason' in changed) return this.#refusal(room, this.#withoutHidden(calling, changed));
@@ -212,6 +217,17 @@ export class CallRunner {
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result), proof) };
+  }
+
+  #withPresentKeys(
+    { room, allowance, acceptedMs }: Calling,
+    read: ReadRows,
+  ): MaybePromise<RenamedCall> {
+    // Only a page keeps a call beyond a restore.
+    if (allowance === undefined) return this.#call;
+    const place = { app: this.#services.app, partition: this.#partition, room };
+    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
+    return withPresentKeys(place, this.#call, acceptedMs !== undefined, onSearch);
   }
 
   #authorizeFiles(
@@ -321,10 +337,11 @@ export class CallRunner {
   async #ask<T>(
     { author, room }: Calling,
     run: (args: unknown) => Promise<T>,
+    call = this.#call,
   ): Promise<T | DraftRefused> {
     const { mutation } = this;
     const invoke = (): Promise<T | DraftRefused> =>
-      argumentsOf(mutation, this.#call).then(run, (error: unknown) => {
+      argumentsOf(mutation, call).then(run, (error: unknown) => {
         const refusal = refusalOf(this.#services, mutation.args, error);
         return error instanceof SchemaMismatch ? refusal : UNREADABLE;
       });
@@ -366,6 +383,16 @@ export class CallRunner {
     return { errorName, reason };
   }
 }
+
+/** The deletion of a renamed event counts as having read it, because the event is older although it was stored later. */
+const unreadKeysOf = (
+  changes: ReadonlyMap<string, Uint8Array | null>,
+  read: ReadRows,
+  { renamed }: RenamedCall,
+): string[] =>
+  [...changes.keys()].filter(
+    (key) => !read.includes(key) && !(renamed?.has(key) && changes.get(key) === null),
+  );
 
 const groupCallOf = (
   { writer, sequence, author }: Calling,

@@ -253,7 +253,7 @@ export class Lane {
     if (write.takesTurn) this.#leaveRow(write);
     noteFailure(write);
     const isAwaiting = error instanceof AwaitsLostWrite;
-    if (!isAwaiting) write.onDelay?.(delayOf(error), error);
+    if (!isAwaiting || !error.isBrief) write.onDelay?.(delayOf(error), error);
     const maxMs = isAwaiting ? AWAITING_MS_MAX : RETRY_MS_MAX;
     const pauseMs = retryPauseMs(client.cluster.host.random, ++write.failures, maxMs);
     this.#goOnAfter(
@@ -407,5 +407,6 @@ const markedIfUndone = (write: Write, verdict: Verdict): Decision =>
 function delayOf(error: unknown): DelayName {
   if (error instanceof OverRate) return 'RateLimited';
   if (error instanceof ServerOutdated) return 'ServerOutdated';
+  if (error instanceof AwaitsLostWrite) return 'AwaitsLostWrite';
   return error instanceof RuleFailed ? 'RuleFailed' : 'ClusterUnavailable';
 }
