@@ -29,13 +29,19 @@ const returns = (world: MirrorWorld): Promise<void> => {
   return world.untilCurrent('list');
 };
 
-describe('a mirror of a restored server', () => {
+describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesRestores) => {
+  const restorable: typeof copied = async (...args) => {
+    const made = await copied(...args);
+    made.world.notesRestores = notesRestores;
+    return made;
+  };
+
   it.each([
     ['shorter', ['x=1']],
     ['equally long', ['x=1', 'y=1']],
     ['longer', ['x=1', 'y=1', 'z=1']],
   ])('starts again under a new topic id if the log is %s', async (_, written) => {
-    const { world, backup } = await copied(['a=1'], ['b=1', 'c=1']);
+    const { world, backup } = await restorable(['a=1'], ['b=1', 'c=1']);
     const before = world.idOf('list');
     await world.restore(backup, () => world.write('list', ...written));
     await returns(world);
@@ -47,7 +53,7 @@ describe('a mirror of a restored server', () => {
   });
 
   it('keeps the lost records if it is a standby, until somebody deletes it', async () => {
-    const { world, backup } = await copied(['a=1'], ['b=1']);
+    const { world, backup } = await restorable(['a=1'], ['b=1']);
     await world.restore(backup, () => world.write('list', 'x=1', 'y=1'));
     await world.restartDevice();
     world.follow({ copiesProducerSettings: true });
@@ -63,8 +69,30 @@ describe('a mirror of a restored server', () => {
     expect(await world.rows('list')).toEqual(['a=1', 'x=1', 'y=1']);
   });
 
+  it('notices each of several restores, also of an older backup', async () => {
+    const { world, backup } = await restorable(['a=1'], ['b=1']);
+    await world.restore(backup, () => world.write('list', 'x=1'));
+    await returns(world);
+    const later = await world.backUp();
+    await world.write('list', 'y=1');
+    await world.until(async () => (await world.rows('list')).includes('y=1'));
+    await world.restore(later, () => world.write('list', 'z=1'));
+    await world.until(async () => (await world.rows('list')).join() === 'a=1,x=1,z=1');
+    await world.restore(backup, () => world.write('list', 'c=1', 'd=1'));
+    await world.until(async () => (await world.rows('list')).join() === 'a=1,c=1,d=1');
+    expect(world.notices).toEqual(['historyChanged', 'historyChanged', 'historyChanged']);
+  });
+
+  it('gets back a row that it has compacted away for a lost one', async () => {
+    const { world, backup } = await restorable(['a=1', 'b=1'], ['a=2', 'c=1'], COMPACTED);
+    await world.until(async () => !(await world.records(world.device, 'list')).includes('a=1'));
+    await world.restore(backup, () => world.write('list', 'x=1'));
+    await returns(world);
+    expect(await world.rows('list')).toEqual(['a=1', 'b=1', 'x=1']);
+  });
+
   it('notices it at its start', async () => {
-    const { world, backup } = await copied(['a=1'], ['b=1']);
+    const { world, backup } = await restorable(['a=1'], ['b=1']);
     await world.restartDevice();
     await world.restore(backup, () => world.write('list', 'x=1'));
     world.follow();
@@ -74,6 +102,7 @@ describe('a mirror of a restored server', () => {
 
   it('notices it although no request has failed', async () => {
     const world = await MirrorWorld.start({ 'max.incremental.fetch.session.cache.slots': '0' });
+    world.notesRestores = notesRestores;
     await world.createTopic('list');
     const backup = await world.backUp();
     await world.write('list', 'a=1');
@@ -92,7 +121,7 @@ describe('a mirror of a restored server', () => {
   });
 
   it('is kept if the backup has all its records', async () => {
-    const { world, backup } = await copied(['a=1', 'b=1'], []);
+    const { world, backup } = await restorable(['a=1', 'b=1'], []);
     const before = world.idOf('list');
     await world.restore(backup, () => world.write('list', 'x=1'));
     await returns(world);
@@ -101,7 +130,7 @@ describe('a mirror of a restored server', () => {
   });
 
   it('notices it when compaction has removed the batches that differ', async () => {
-    const { world, backup } = await copied(['a=1'], ['a', 'b=1'], COMPACTED);
+    const { world, backup } = await restorable(['a=1'], ['a', 'b=1'], COMPACTED);
     await world.restore(backup, async () => {
       await world.write('list', 'x=1', 'x=2', 'x=3', 'y=1');
       await world.compact('list');
@@ -113,18 +142,18 @@ describe('a mirror of a restored server', () => {
   });
 
   it('gets back the records that were deleted after the backup', async () => {
-    const { world, backup } = await copied(['a=1'], ['b=1']);
+    const { world, backup } = await restorable(['a=1'], ['b=1']);
     await world.deleteRecords(world.server, 'list', 2);
     await returns(world);
     await world.until(async () => (await world.rows('list')).length === 0);
     await world.restore(backup, () => world.write('list', 'x=1', 'y=1'));
     await world.until(async () => (await world.rows('list')).includes('y=1'));
     expect(await world.rows('list')).toEqual(['a=1', 'x=1', 'y=1']);
-    expect(world.notices).toEqual(['olderRecordsMissed']);
+    expect(world.notices).toEqual([notesRestores ? 'historyChanged' : 'olderRecordsMissed']);
   });
 
   it('loses the partitions that the backup does not have, and reports a topic that it does not have', async () => {
-    const { world, backup } = await copied(['a=1'], []);
+    const { world, backup } = await restorable(['a=1'], []);
     await servicesOf(world.server).controller.createPartitions('list', 3, null, false);
     await world.createTopic('later');
     await returns(world);
@@ -140,7 +169,7 @@ describe('a mirror of a restored server', () => {
 
   it('recognises a large last batch without downloading it', async () => {
     const large = (key: string): string => `${key}=${'x'.repeat(200_000)}`;
-    const { world, backup } = await copied(['a=1'], [large('b')]);
+    const { world, backup } = await restorable(['a=1'], [large('b')]);
     world.link.downloadedBytes = 0;
     await returns(world);
     expect(world.link.downloadedBytes).toBeLessThan(20_000);
