@@ -32,15 +32,11 @@ import {
   type TopicRequest,
 } from './create-topics.ts';
 import { decideDeleteTopic } from './delete-topic.ts';
+import { decideLeapAfterRestore } from './leap-after-restore.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
 import { ProducerIdBlocks, firstProducerId } from './producer-ids.ts';
 import { CONFLICTS, propose } from './propose.ts';
-import {
-  decideLeapAfterRestore,
-  decideNewBrokerEpoch,
-  decideRegistration,
-  type Registration,
-} from './register-broker.ts';
+import { decideNewBrokerEpoch, decideRegistration, type Registration } from './register-broker.ts';
 import { collisionKey } from './topic-name.ts';
 import { KeyedMutex } from './keyed-mutex.ts';
 
@@ -107,8 +103,8 @@ export class Controller {
   }
 
   /** Gives the partitions of a restored standalone broker leader epochs that no lost record has had. */
-  leapAfterRestore(nodeId: NodeId, restoredMs: number): Promise<void> {
-    return this.#changeBroker(nodeId, decideLeapAfterRestore(restoredMs, this.#image));
+  leapAfterRestore(nodeId: NodeId, restoredMs: number, nowMs: number): Promise<void> {
+    return this.#changeBroker(nodeId, decideLeapAfterRestore(restoredMs, nowMs, this.#image));
   }
 
   /** Registers a standalone broker. */

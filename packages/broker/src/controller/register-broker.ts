@@ -3,7 +3,7 @@
  * its last records. So such a broker is removed from the ISRs and from the lists of eligible leader replicas (KIP-966).
  * It returns to an ISR when it has caught up.
  */
-import { ErrorCode, epochOfLeap, leaderEpoch, type NodeId, type Uuid } from '@odradek/protocol';
+import { ErrorCode, type NodeId, type Uuid } from '@odradek/protocol';
 import type { TreeOp } from '@odradek/quorum';
 import type { MetadataImage } from '../metadata/image.ts';
 import {
@@ -13,7 +13,7 @@ import {
   type Software,
 } from '../metadata/nodes.ts';
 import { brokerPath, deletionsPath } from '../metadata/paths.ts';
-import { brokerRestarted, brokerStoppedUncleanly, partitionOp } from './broker-changes.ts';
+import { brokerRestarted, brokerStoppedUncleanly } from './broker-changes.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
 import { DEFAULT_TOPIC_POLICY, type TopicPolicy } from './topic-policy.ts';
 
@@ -35,29 +35,6 @@ export const decideNewBrokerEpoch = (
   policy: TopicPolicy = DEFAULT_TOPIC_POLICY,
 ): readonly TreeOp[] =>
   brokerStoppedUncleanly(image, policy, { node, isEmpty: false, mayLead: true });
-
-/**
- * For a standalone broker whose data folder was restored at this time. The result is empty once it has been applied. A
- * mirror is left out, because it has the epochs of its source.
- */
-export const decideLeapAfterRestore = (
-  restoredMs: number,
-  image: MetadataImage,
-): readonly TreeOp[] => {
-  const epoch = leaderEpoch(epochOfLeap(restoredMs));
-  const topics = [...image.topics.values()].filter(({ mirrorOf }) => mirrorOf === undefined);
-  // The time stays noted, and a topic that was created since has lost nothing.
-  if (topics.some(({ partitions }) => partitions.some((it) => it.leaderEpoch >= epoch))) return [];
-  return topics.flatMap(({ name, partitions }) =>
-    partitions.map((known, partition) =>
-      partitionOp(name, partition, {
-        ...known,
-        leaderEpoch: epoch,
-        partitionEpoch: known.partitionEpoch + 1,
-      }),
-    ),
-  );
-};
 
 /** For a standalone broker, which leads its partitions at once, and registers when its listeners are open. */
 export const decideRegistration = (

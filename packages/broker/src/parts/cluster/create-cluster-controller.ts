@@ -2,7 +2,6 @@
  * Creates the `ClusterController`, which fences brokers, elects leaders and changes the replicas of partitions. Its
  * settings come from the broker's configuration.
  */
-import type { Clock, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import {
   ClusterController,
@@ -16,7 +15,7 @@ export const createClusterController = (
   quorum: QuorumMember,
   image: MetadataImage,
   settings: Settings,
-  { clock, random }: { readonly clock: Clock; readonly random: Random },
+  { clock, random, restoredMs }: Pick<ClusterControllerOptions, 'clock' | 'random' | 'restoredMs'>,
   members: () => readonly Member[],
   askLogInfo?: ClusterControllerOptions['askLogInfo'],
 ): ClusterController =>
@@ -29,6 +28,7 @@ export const createClusterController = (
     },
     clock,
     random,
+    restoredMs,
     members,
     heartbeatTimes: () => ({
       sessionTimeoutMs: settings.broker['broker.session.timeout.ms'],

@@ -49,6 +49,7 @@ function join(broker: BrokerFacts): Cluster {
     services: () => broker.core?.services,
     replicas: () => broker.core?.services.replicas,
     isBehind: () => broker.isBehind,
+    restoredMs: options.restoredMs,
     probe: options.probe,
   });
 }
