@@ -189,6 +189,9 @@ export class Admission {
     const { source, onTruncation, onRestart } = this.#options;
     copy.verifiedIn = undefined;
     const truncation = await truncationFor(source, this.#sourceLogOf(copy), copy.replica, isBehind);
+    // Compaction may have removed the rows that the truncated records have replaced.
+    if (truncation !== undefined && copy.replica.log?.config.cleanupPolicy.includes('compact'))
+      await this.completeness.doubt(copy.key);
     if (!copy.isOver) {
       if (truncation === undefined) onRestart(copy.key, 'historyChanged');
       else onTruncation(copy.key, truncation);

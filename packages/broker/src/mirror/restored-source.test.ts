@@ -1,5 +1,6 @@
 /** Tests mirrors of a server whose folder was replaced by an older copy, so that offsets and leader epochs repeat. */
 import { Cluster, Consumer, NoOffset } from '@odradek/client';
+import { utf8Decode } from '@odradek/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { COMPACTED, MirrorWorld, servicesOf } from '../testing/mirror-world.ts';
 import type { Backup } from '../testing/mirror-world.ts';
@@ -226,4 +227,49 @@ it('a consumer gives up its position when a restored server stays in an older le
   await world.restore(backup, async () => {});
   await expect(consumer.poll(undefined, { waitMs: 60_000 })).rejects.toThrow(NoOffset);
   cluster.close();
+});
+
+it('consumers miss no new record after a leap, also from a committed leader epoch', async () => {
+  const world = await MirrorWorld.start({ 'offsets.topic.num.partitions': '1' });
+  world.notesRestores = true;
+  await world.createTopic('list');
+  const bootstrap = [{ host: 'broker', port: 9092 }];
+  const cluster = new Cluster(world.host, { bootstrap });
+  const keysOf = async (consumer: Consumer, count: number): Promise<string[]> => {
+    const keys: string[] = [];
+    while (keys.length < count)
+      for (const { key } of (await consumer.poll()).records) keys.push(utf8Decode(key!));
+    return keys;
+  };
+  const open = async (): Promise<Consumer> => {
+    const consumer = new Consumer(cluster, { from: 'earliest', group: 'group', autoCommit: false });
+    await consumer.assign([{ topic: 'list', partition: 0 }]);
+    return consumer;
+  };
+  const running = await open();
+  await world.write('list', 'a=1');
+  await keysOf(running, 1);
+  await running.commit([{ topic: 'list', partition: 0, offset: 1, leaderEpoch: 0 }]);
+  const backup = await world.backUp();
+  await world.write('list', 'b=1');
+  await keysOf(running, 1);
+  for (const key of ['x', 'y']) {
+    await world.pass(5_000);
+    await world.restore(backup, () => world.write('list', `${key}=1`, 'z=1'));
+    expect(await keysOf(await open(), 2)).toEqual([key, 'z']);
+    expect(await keysOf(running, 2)).toEqual([key, 'z']);
+  }
+  cluster.close();
+});
+
+it('a mirror gets back a row that it has compacted away for one that an election has lost', async () => {
+  const { world, backup } = await copied(['a=1', 'b=1'], ['a=2', 'c=1'], COMPACTED);
+  await world.until(async () => !(await world.records(world.device, 'list')).includes('a=1'));
+  await world.restore(backup, async () => {
+    const epoch = { topic: 'list', partition: 0, atLeast: 5 };
+    await servicesOf(world.server).controller.beginEpochs([epoch]);
+    await world.write('list', 'x=1');
+  });
+  await returns(world);
+  expect(await world.rows('list')).toEqual(['a=1', 'b=1', 'x=1']);
 });
