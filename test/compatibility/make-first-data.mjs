@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|listed-files|long-index|long-lists|long-texts|lost-files|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -25,6 +25,7 @@ import { makeOperatorEdits } from './operator-edits/make.mjs';
 import { makeLongLists, makePaths } from './paths/make.mjs';
 import { makeFileClaims } from './postponed-files/make-claims.mjs';
 import { makePostponedFiles } from './postponed-files/make.mjs';
+import { makeLosses } from './restores/make-losses.mjs';
 import { makeRestores } from './restores/make.mjs';
 import { makeRoomState } from './room-state/make.mjs';
 import { makePeerTalk } from './servers/make-talk.mjs';
@@ -72,6 +73,32 @@ async function until(isTrue) {
 /** Only psql understands the lines that begin with a backslash. */
 const dumpIn = async (folder) =>
   (await readFile(join(folder, 'dump.sql'), 'utf8')).replaceAll(/^\\.*$/gm, '');
+
+/** Runs a function of a file of this folder that fills a folder with `data` and `dump.sql`. */
+async function fillWithPostgres(source, name) {
+  const folder = await mkdtemp(join(tmpdir(), 'postgres-'));
+  for (const it of ['postgres-shop.ts', source])
+    await cp(new URL(it, import.meta.url), join(checkout, '.cache/maker', it));
+  await runProgram(`
+    import { ${name} } from './.cache/maker/${source}';
+    await ${name}('${folder}');
+    process.exit();
+  `);
+  return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
+}
+
+/** Runs a function of write-only/sender.ts. */
+async function fillOutbox(name) {
+  const folder = await mkdtemp(join(tmpdir(), 'write-only-'));
+  const copy = join(checkout, '.cache/maker/write-only/sender.ts');
+  await cp(new URL('write-only/sender.ts', import.meta.url), copy);
+  await runProgram(`
+    import { ${name} } from './.cache/maker/write-only/sender.ts';
+    await ${name}('${folder}');
+    process.exit();
+  `);
+  return takeFiles(folder);
+}
 
 const sent = async (write) => (await write).settled();
 
@@ -1024,28 +1051,16 @@ const MAKERS = {
     return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
   },
 
-  async 'write-only'() {
-    const folder = await mkdtemp(join(tmpdir(), 'write-only-'));
-    const copy = join(checkout, '.cache/maker/write-only/sender.ts');
-    await cp(new URL('write-only/sender.ts', import.meta.url), copy);
-    await runProgram(`
-      import { loseRecord } from './.cache/maker/write-only/sender.ts';
-      await loseRecord('${folder}');
-      process.exit();
-    `);
-    return takeFiles(folder);
-  },
+  'write-only': () => fillOutbox('loseRecord'),
+  leaps: () => fillOutbox('loseRecordToReplay'),
+  'call-order': () => fillWithPostgres('postgres-call-order.ts', 'fillWithEarlyCalls'),
+  'aborted-deploy': () => fillWithPostgres('postgres-setbacks.ts', 'abortDeploy'),
+  'lost-published': () => fillWithPostgres('postgres-setbacks.ts', 'losePublished'),
 
-  async 'call-order'() {
-    const folder = await mkdtemp(join(tmpdir(), 'postgres-'));
-    for (const name of ['postgres-shop.ts', 'postgres-call-order.ts'])
-      await cp(new URL(name, import.meta.url), join(checkout, '.cache/maker', name));
-    await runProgram(`
-      import { fillWithEarlyCalls } from './.cache/maker/postgres-call-order.ts';
-      await fillWithEarlyCalls('${folder}');
-      process.exit();
-    `);
-    return { database: await dumpIn(folder), server: await takeFiles(join(folder, 'data')) };
+  async losses() {
+    const appPath = './.cache/maker/restores/app.ts';
+    await cp(new URL('restores/app.ts', import.meta.url), join(checkout, appPath));
+    return makeLosses(writeProgram, appPath);
   },
 
   /** `odradek/postgres` alone. It imports the rooms of whoever runs it. */

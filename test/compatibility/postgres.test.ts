@@ -1,5 +1,6 @@
 /** Installs, upgrades and removes the schema in Postgres, and opens the databases and logs that postgres-shop.ts has left. */
 import { readdirSync } from 'node:fs';
+import type { Logger } from '@odradek/ports';
 import { postgres } from '@odradek/postgres';
 import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -20,6 +21,7 @@ import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { BLANK } from './postgres-setbacks.ts';
 import { SHAPE } from './postgres-shape.ts';
 import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgres-shop.ts';
 import { staffIn } from './postgres-staff.ts';
@@ -86,9 +88,14 @@ async function open(name?: string) {
   );
   const db = postgres(pool);
 
-  async function serve(of = db, onItem?: (key: string | null) => void) {
+  async function unpackLog() {
     const folder = await temporaryFolder();
     await unpack(stored?.server ?? {}, folder.path);
+    return folder;
+  }
+
+  async function serve(of = db, onItem?: (key: string | null) => void) {
+    const folder = await unpackLog();
     const logger = quietLogger('shop');
     const options = {
       app: shopApp(of, onItem),
@@ -129,7 +136,7 @@ async function open(name?: string) {
     });
     return broker.room('shop');
   }
-  return { pool, db, serve, serveWithoutBridge };
+  return { pool, db, serve, serveWithoutBridge, unpackLog };
 }
 
 it.each(STORED)('a bridge goes on from %s, and loses and repeats nothing', async (name) => {
@@ -176,6 +183,50 @@ it("the calls of f16702b7 that follow lost writes are stored in nobody's name", 
     if (writers.length === 2) break;
   }
   expect(writers).toEqual(['.!:0', '.!:0']);
+});
+
+it('a server answers the open question of 7d958c18, and leaves the abandoned options alone', async () => {
+  const { pool, db, serve } = await open('aborted-deploy-7d958c18');
+  const inClaims = (path: string): Promise<unknown[]> =>
+    column(
+      `select jsonb_path_query(to_jsonb(it), 'strict $.**.${path}', '{}', true) from odradek.cursors as it`,
+    );
+  expect(await inClaims('questions.labels.*')).toHaveLength(1);
+  await watchTables(pool, quietLogger('shop'));
+  await db.syncTable('items', BLANK);
+  const { bridge, room } = await serve();
+  await bridge.caughtUp();
+  await expect.poll(() => inClaims('questions.labels.*')).toEqual([]);
+  expect(await inClaims('items.abandoned')).toHaveLength(1);
+  expect((await room.read('items')).map(({ value }) => value)).toEqual([{ n: 0 }]);
+  expect((await bridge.status()).tables).toMatchObject([{ problem: null }, { problem: null }]);
+});
+
+it('the calls and the cursors of 3ecaa0e2 show what a restored log lacks', async () => {
+  const { pool, db, unpackLog } = await open('lost-published-3ecaa0e2');
+  await using folder = await unpackLog();
+  const logged: string[] = [];
+  const note = (message: string): void => void logged.push(message);
+  const logger: Logger = { debug() {}, info() {}, warn: note, error: note, child: () => logger };
+  await using broker = await startBroker({
+    app: shopApp(db),
+    port: 0,
+    logger,
+    dataDir: folder.path,
+  });
+  const repeat = (n: number) => broker.room('shop').mutate(add, n, { idempotencyKey: `add ${n}` });
+  expect(await repeat(1)).toMatchObject({ value: 1 });
+  expect(logged.join()).not.toContain('has lost a call');
+  expect(await repeat(10)).toMatchObject({ value: 11 });
+  expect(logged.join()).toContain('has lost a call');
+
+  // A bridge is silent about old losses, so its clock is set back to the time of the data.
+  const [storedMs] = await column('select max(position) / 100 from odradek.cursors');
+  const port = broker.bridgePort();
+  const clock = Object.create(port.clock, { wallTimeMs: { value: () => Number(storedMs) } });
+  await watchTables(pool, quietLogger('shop'));
+  await using _ = db.bridge({ bridgePort: () => ({ ...port, clock }) });
+  await until(() => logged.join().includes('publish that again'));
 });
 
 it.each(['postgres-6c7b300d', REMEMBERING])(

@@ -5,7 +5,7 @@ import { fileStorage } from '../../packages/node/src/entries/storage.ts';
 import { open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { appOf } from './restores/app.ts';
+import { appOf, finish } from './restores/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 it('a device reports the lost call of eab12737, and a handler doubts its previous row', async () => {
@@ -29,4 +29,25 @@ it('a device reports the lost call of eab12737, and a handler doubts its previou
   rooms.onRefused((write) => refused.push(write));
   await expect.poll(() => refused).toMatchObject([{ errorName: 'Superseded', value: 'a' }]);
   await expect.poll(() => handled).toMatchObject([{ value: 'second', isPreviousLost: true }]);
+});
+
+it('a call of 61bfb001 that was made on a noted loss is refused, and a new one runs', async () => {
+  const data = await storedData<Record<'server' | 'device', StoredFiles>>('losses-61bfb001');
+  await using server = await temporaryFolder();
+  await using device = await temporaryFolder();
+  await unpack(data.server, server.path);
+  await unpack(data.device, device.path);
+  const called: unknown[] = [];
+  const app = appOf({ incarnation: 'second', onCall: ({ args }) => void called.push(args) });
+  await using broker = await startBroker({ app, port: 0, dataDir: server.path });
+  expect(await broker.bridgePort().logOf('db').unmended()).toBeUndefined();
+  await using site = await siteOf(broker);
+  const url = `ws://127.0.0.1:${site.port}/bus`;
+  const storage = fileStorage(device.path);
+  await using rooms = await open({ name: 'tasks', user: 'ann', url, storage });
+  const refused: unknown[] = [];
+  rooms.onRefused((write) => refused.push(write));
+  await expect.poll(() => refused).toMatchObject([{ errorName: 'Superseded', value: 'a' }]);
+  await rooms.room('team').mutate(finish, 'b');
+  await expect.poll(() => called[0]).toBe('b');
 });

@@ -1,5 +1,5 @@
-/** make-first-data.mjs runs `loseRecord` with an earlier version, and write-only.test.ts opens what it leaves. */
-import { cp, rename, rm } from 'node:fs/promises';
+/** make-first-data.mjs runs the last two functions with earlier versions, and write-only.test.ts opens what they leave. */
+import { cp, rename, rm, writeFile } from 'node:fs/promises';
 import { Cluster, Producer } from '@odradek/client';
 import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import { utf8Encode } from '@odradek/protocol';
@@ -33,14 +33,15 @@ export async function withSender(
   await work(outbox);
 }
 
-async function writeAsOther(folder: string): Promise<void> {
+async function writeAsOther(folder: string, timestampMs = Date.now()): Promise<void> {
   await using server = await serve(`${folder}/server`);
   await using producer = new Producer(server.cluster, { mayCreateTopics: true });
-  await producer.send('t', { value: utf8Encode('other') });
+  await producer.send('t', { value: utf8Encode('other'), timestampMs });
 }
 
 /** A restore has taken the outbox's only record, and another producer has written to its offset. */
-export async function loseRecord(folder: string): Promise<void> {
+export async function loseRecord(folder: string, isReplayed = false): Promise<void> {
+  const beforeMs = Date.now();
   await writeAsOther(folder);
   await cp(`${folder}/server`, `${folder}/backup`, { recursive: true });
   await withSender(folder, async (outbox) =>
@@ -48,5 +49,9 @@ export async function loseRecord(folder: string): Promise<void> {
   );
   await rm(`${folder}/server`, { recursive: true });
   await rename(`${folder}/backup`, `${folder}/server`);
-  await writeAsOther(folder);
+  if (isReplayed) await writeFile(`${folder}/server/~restored`, String(Date.now()));
+  await writeAsOther(folder, isReplayed ? beforeMs : Date.now());
 }
+
+/** The same with the note of `odradek restore`, and with an old timestamp. So only the leap shows the loss. */
+export const loseRecordToReplay = (folder: string): Promise<void> => loseRecord(folder, true);
