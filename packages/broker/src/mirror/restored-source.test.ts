@@ -238,7 +238,7 @@ it('consumers miss no new record after a leap, also from a committed leader epoc
   const keysOf = async (consumer: Consumer, count: number): Promise<string[]> => {
     const keys: string[] = [];
     while (keys.length < count)
-      for (const { key } of (await consumer.poll()).records) keys.push(utf8Decode(key!));
+      for (const { key } of (await consumer.poll())?.records ?? []) keys.push(utf8Decode(key!));
     return keys;
   };
   const open = async (): Promise<Consumer> => {
