@@ -91,6 +91,7 @@ export const startBroker = async (options: BrokerOptions = {}): Promise<Embedded
   if (dataDir !== undefined) entries.push({ key: 'log.dirs', value: dataDir, origin });
   const all = applyListenerFlags(entries, { host, ...portsOf(entries, port, httpPort) });
   const warn = (message: string): void => (logger ?? warningsLogger()).warn(message);
+  if ('listeners' in config) warnOfUnusedListeners(entries, all, { port, httpPort }, warn);
   const running = await startConfigured({
     entries: options.devConsole === true ? withDevConsole(all, warn) : all,
     memory: dataDir === undefined,
@@ -241,6 +242,24 @@ function portsOf(
         : { port: port ?? 0, httpPort: own?.port ?? 0 };
   }
   return { port: port ?? 0, httpPort: httpPort ?? false };
+}
+
+/** The defaults of `port` and `httpPort` replace what `config` says, as the options themselves do. */
+function warnOfUnusedListeners(
+  configured: readonly ConfigEntry[],
+  applied: readonly ConfigEntry[],
+  options: Pick<BrokerOptions, 'port' | 'httpPort'>,
+  warn: (message: string) => void,
+): void {
+  const opened = parseBrokerConfig(applied).listeners;
+  for (const { name, port, protocol } of parseBrokerConfig(configured).listeners) {
+    const option = LISTENER_PROTOCOLS[protocol].transport === 'tcp' ? 'port' : 'httpPort';
+    const isOpened = opened.some((it) => it.name === name && it.port === port);
+    if (!isOpened && options[option] === undefined)
+      warn(
+        `startBroker does not open the listener ${name} at port ${port} unless you also pass \`${option}: ${port}\``,
+      );
+  }
 }
 
 const tcpProtocolIn = (entries: readonly ConfigEntry[]): string | undefined =>
