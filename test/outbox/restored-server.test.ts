@@ -223,35 +223,33 @@ describe('after a restore, an outbox', () => {
       ]);
     }));
 
-  it.each([1, 2])(
-    'notices restore number %i without reading, although a replay has refilled the log',
-    (count) =>
-      VirtualSetup.run(async (setup) => {
-        const timestampMs = setup.clock.wallTimeMs();
-        await setup.write('t', 'old');
-        const backup = await setup.backUp();
-        if (count > 1) await setup.restore(backup, true);
-        setup.imitation = writeOnly;
-        setup.startSender();
-        await setup.publish('t', 'a');
-        await setup.stopSender();
-        await setup.pass(5_000);
-        await setup.restore(backup, true);
-        const producer = new Producer(setup.server());
-        for (const value of 'xy') await producer.send('t', { value: text(value), timestampMs });
-        await producer.close();
-        setup.startSender();
-        await setup.rest();
-        expect(await setup.values('t')).toEqual(['old', 'x', 'y', 'a']);
-        // A restore that has lost nothing is no reason to send a record again.
-        await setup.stopSender();
-        await setup.pass(5_000);
-        await setup.restore(await setup.backUp(), true);
-        setup.startSender();
-        await setup.rest();
-        expect(kinds(setup)).toEqual(['serverWentBack']);
-      }),
-  );
+  it('notices a later epoch without reading, although a replay has refilled the log', () =>
+    VirtualSetup.run(async (setup) => {
+      const timestampMs = setup.clock.wallTimeMs();
+      await setup.write('t', 'old');
+      const backup = await setup.backUp();
+      setup.imitation = writeOnly;
+      setup.startSender();
+      await setup.publish('t', 'a');
+      await setup.stopSender();
+      await setup.pass(5_000);
+      await setup.restore(backup);
+      await setup.beginEpoch('t', 5);
+      const producer = new Producer(setup.server());
+      for (const value of 'xy') await producer.send('t', { value: text(value), timestampMs });
+      await producer.close();
+      setup.startSender();
+      await setup.rest();
+      expect(await setup.values('t')).toEqual(['old', 'x', 'y', 'a']);
+      // A restore that has lost nothing is no reason to send a record again.
+      await setup.stopSender();
+      await setup.pass(5_000);
+      await setup.restore(await setup.backUp());
+      await setup.beginEpoch('t', 10);
+      setup.startSender();
+      await setup.rest();
+      expect(kinds(setup)).toEqual(['serverWentBack']);
+    }));
 
   it('misses no record that it may not read, if the clock of another producer is ahead', () =>
     VirtualSetup.run(async (setup) => {

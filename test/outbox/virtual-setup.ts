@@ -3,6 +3,7 @@
  * from a backup, slow down the link to it, and give the device a wrong clock.
  */
 import { setImmediate } from 'node:timers/promises';
+import { servicesOf } from '../../packages/broker/src/testing/mirror-world.ts';
 import { Admin, Cluster, Producer, readTopic } from '@odradek/client';
 import type { ClientHost, ReadRecord } from '@odradek/client';
 import { Outbox, OutboxSender } from '@odradek/client/outbox';
@@ -49,7 +50,6 @@ export class VirtualSetup {
     clearTimeout: (handle) => this.clock.clearTimeout(handle),
   };
   #local!: TestBroker;
-  #restoredMs: number | undefined;
   #server: TestBroker | undefined;
   #starts = 0;
   #senderServer: Cluster | undefined;
@@ -171,9 +171,12 @@ export class VirtualSetup {
     return files;
   }
 
-  /** With `isNoted` the broker knows the time of the restore, as after `odradek restore`. */
-  async restore(backup: Backup, isNoted = false): Promise<void> {
-    if (isNoted) this.#restoredMs = this.clock.wallTimeMs();
+  /** As an election does, or the start from the backup of a running broker. */
+  async beginEpoch(topic: string, atLeast: number): Promise<void> {
+    await servicesOf(this.#server!).controller.beginEpochs([{ topic, partition: 0, atLeast }]);
+  }
+
+  async restore(backup: Backup): Promise<void> {
     await this.#stopServer();
     const disk = new MemoryDisk({ random: this.#random });
     const volume = disk.mount();
@@ -190,7 +193,6 @@ export class VirtualSetup {
 
   async #startServer(disk: MemoryDisk): Promise<void> {
     this.#server = await startTestBroker({
-      restoredMs: this.#restoredMs,
       disk,
       clock: this.clock,
       seed: 100 + this.#starts++,

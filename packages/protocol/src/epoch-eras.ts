@@ -1,6 +1,6 @@
 /**
- * A restore and the promotion of a link continue a log that has lost its end. The next leader epoch would not do for them, because
- * the lost records may have had it too. So they *leap* to an epoch that follows the clock.
+ * The promotion of a link continues a log that may have lost its end. The next leader epoch would not do for it, because
+ * the lost records may have had that too. So it *leaps* to an epoch that follows the clock.
  *
  * Epochs are divided into *eras*. A leap lands in the first half of one, so ordinary changes of the leader stay within it.
  */

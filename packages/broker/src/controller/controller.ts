@@ -32,7 +32,6 @@ import {
   type TopicRequest,
 } from './create-topics.ts';
 import { decideDeleteTopic } from './delete-topic.ts';
-import { decideLeapAfterRestore } from './leap-after-restore.ts';
 import { decided, refuse, type Decision } from './outcome.ts';
 import { ProducerIdBlocks, firstProducerId } from './producer-ids.ts';
 import { CONFLICTS, propose } from './propose.ts';
@@ -100,11 +99,6 @@ export class Controller {
   /** Begins a new epoch of a standalone broker after an unclean stop. */
   beginNewBrokerEpoch(nodeId: NodeId): Promise<void> {
     return this.#changeBroker(nodeId, decideNewBrokerEpoch(nodeId, this.#image));
-  }
-
-  /** Gives the partitions of a restored standalone broker leader epochs that no lost record has had. */
-  leapAfterRestore(nodeId: NodeId, restoredMs: number, nowMs: number): Promise<void> {
-    return this.#changeBroker(nodeId, decideLeapAfterRestore(restoredMs, nowMs, this.#image));
   }
 
   /** Registers a standalone broker. */

@@ -85,8 +85,8 @@ interface Draft {
  * 4. Increase the epochs.
  * 5. Check the result (`assertSound`).
  *
- * The controller calls this function for every change to a partition. The exceptions are `Controller.beginEpochs`
- * and leaps, which only begin new leader epochs.
+ * The controller calls this function for every change to a partition. The one exception is `Controller.beginEpochs`,
+ * which only begins new leader epochs.
  */
 export const changePartition = (
   current: PartitionAssignment,

@@ -102,12 +102,6 @@ export const recoverLogs = async (broker: BrokerState, core: BrokerCore): Promis
   }
   if (cluster === undefined && lastBrokerEpoch === undefined)
     await services.controller.beginNewBrokerEpoch(broker.nodeId);
-  if (cluster === undefined && options.restoredMs !== undefined)
-    await services.controller.leapAfterRestore(
-      broker.nodeId,
-      options.restoredMs,
-      options.clock.wallTimeMs(),
-    );
   await replicas.recover();
   broker.isBootIdWritten = rememberBoot(options.volume, options.bootId);
   // The registration waits for this write. Listeners are opened meanwhile.

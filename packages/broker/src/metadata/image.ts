@@ -73,8 +73,6 @@ export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([
 
 export class MetadataImage {
   clusterId = '';
-  /** As in `ClusterNode`. */
-  leapMs: number | undefined;
   /** A random text that a reader of the image may set. Every change removes it. */
   stamp: string | undefined;
   /** Undefined until a controller has stored feature levels. A standalone broker needs none. */
@@ -162,8 +160,7 @@ export class MetadataImage {
     const value = change.value;
     switch (at.kind) {
       case 'cluster':
-        if (value)
-          ({ clusterId: this.clusterId, leapMs: this.leapMs } = decodeNode<ClusterNode>(value));
+        if (value) this.clusterId = decodeNode<ClusterNode>(value).clusterId;
         return;
       case 'features':
         if (value) this.features = decodeNode<FeaturesNode>(value);

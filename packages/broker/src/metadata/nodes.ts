@@ -6,8 +6,6 @@ import { utf8Decode, utf8Encode, type NodeId, type Uuid } from '@odradek/protoco
 
 export interface ClusterNode {
   readonly clusterId: string;
-  /** When the leader epochs have last leapt after a restore. */
-  readonly leapMs?: number;
 }
 
 export interface ListenerAddress {

@@ -2,7 +2,7 @@
  * The cluster's metadata is a tree of nodes, as in ZooKeeper. This file parses the paths in that tree, and is the only
  * place that builds them. The table shows each path and the value stored there.
  *
- * /cluster                                ClusterNode
+ * /cluster                                {clusterId}
  * /features                               FeaturesNode     created when needed
  * /brokers/<broker id>                    BrokerNode
  * /topics/<name>                          TopicNode

@@ -1,6 +1,5 @@
 /** Tests mirrors of a server whose folder was replaced by an older copy, so that offsets and leader epochs repeat. */
 import { Cluster, Consumer, NoOffset } from '@odradek/client';
-import { utf8Decode } from '@odradek/protocol';
 import { describe, expect, it, vi } from 'vitest';
 import { COMPACTED, MirrorWorld, servicesOf } from '../testing/mirror-world.ts';
 import type { Backup } from '../testing/mirror-world.ts';
@@ -30,19 +29,13 @@ const returns = (world: MirrorWorld): Promise<void> => {
   return world.untilCurrent('list');
 };
 
-describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesRestores) => {
-  const restorable: typeof copied = async (...args) => {
-    const made = await copied(...args);
-    made.world.notesRestores = notesRestores;
-    return made;
-  };
-
+describe('a mirror of a restored server', () => {
   it.each([
     ['shorter', ['x=1']],
     ['equally long', ['x=1', 'y=1']],
     ['longer', ['x=1', 'y=1', 'z=1']],
   ])('starts again under a new topic id if the log is %s', async (_, written) => {
-    const { world, backup } = await restorable(['a=1'], ['b=1', 'c=1']);
+    const { world, backup } = await copied(['a=1'], ['b=1', 'c=1']);
     const before = world.idOf('list');
     await world.restore(backup, () => world.write('list', ...written));
     await returns(world);
@@ -54,7 +47,7 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
   });
 
   it('keeps the lost records if it is a standby, until somebody deletes it', async () => {
-    const { world, backup } = await restorable(['a=1'], ['b=1']);
+    const { world, backup } = await copied(['a=1'], ['b=1']);
     await world.restore(backup, () => world.write('list', 'x=1', 'y=1'));
     await world.restartDevice();
     world.follow({ copiesProducerSettings: true });
@@ -70,30 +63,8 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
     expect(await world.rows('list')).toEqual(['a=1', 'x=1', 'y=1']);
   });
 
-  it('notices each of several restores, also of an older backup', async () => {
-    const { world, backup } = await restorable(['a=1'], ['b=1']);
-    await world.restore(backup, () => world.write('list', 'x=1'));
-    await returns(world);
-    const later = await world.backUp();
-    await world.write('list', 'y=1');
-    await world.until(async () => (await world.rows('list')).includes('y=1'));
-    await world.restore(later, () => world.write('list', 'z=1'));
-    await world.until(async () => (await world.rows('list')).join() === 'a=1,x=1,z=1');
-    await world.restore(backup, () => world.write('list', 'c=1', 'd=1'));
-    await world.until(async () => (await world.rows('list')).join() === 'a=1,c=1,d=1');
-    expect(world.notices).toEqual(['historyChanged', 'historyChanged', 'historyChanged']);
-  });
-
-  it('gets back a row that it has compacted away for a lost one', async () => {
-    const { world, backup } = await restorable(['a=1', 'b=1'], ['a=2', 'c=1'], COMPACTED);
-    await world.until(async () => !(await world.records(world.device, 'list')).includes('a=1'));
-    await world.restore(backup, () => world.write('list', 'x=1'));
-    await returns(world);
-    expect(await world.rows('list')).toEqual(['a=1', 'b=1', 'x=1']);
-  });
-
   it('notices it at its start', async () => {
-    const { world, backup } = await restorable(['a=1'], ['b=1']);
+    const { world, backup } = await copied(['a=1'], ['b=1']);
     await world.restartDevice();
     await world.restore(backup, () => world.write('list', 'x=1'));
     world.follow();
@@ -103,7 +74,6 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
 
   it('notices it although no request has failed', async () => {
     const world = await MirrorWorld.start({ 'max.incremental.fetch.session.cache.slots': '0' });
-    world.notesRestores = notesRestores;
     await world.createTopic('list');
     const backup = await world.backUp();
     await world.write('list', 'a=1');
@@ -122,7 +92,7 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
   });
 
   it('is kept if the backup has all its records', async () => {
-    const { world, backup } = await restorable(['a=1', 'b=1'], []);
+    const { world, backup } = await copied(['a=1', 'b=1'], []);
     const before = world.idOf('list');
     await world.restore(backup, () => world.write('list', 'x=1'));
     await returns(world);
@@ -131,7 +101,7 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
   });
 
   it('notices it when compaction has removed the batches that differ', async () => {
-    const { world, backup } = await restorable(['a=1'], ['a', 'b=1'], COMPACTED);
+    const { world, backup } = await copied(['a=1'], ['a', 'b=1'], COMPACTED);
     await world.restore(backup, async () => {
       await world.write('list', 'x=1', 'x=2', 'x=3', 'y=1');
       await world.compact('list');
@@ -143,18 +113,18 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
   });
 
   it('gets back the records that were deleted after the backup', async () => {
-    const { world, backup } = await restorable(['a=1'], ['b=1']);
+    const { world, backup } = await copied(['a=1'], ['b=1']);
     await world.deleteRecords(world.server, 'list', 2);
     await returns(world);
     await world.until(async () => (await world.rows('list')).length === 0);
     await world.restore(backup, () => world.write('list', 'x=1', 'y=1'));
     await world.until(async () => (await world.rows('list')).includes('y=1'));
     expect(await world.rows('list')).toEqual(['a=1', 'x=1', 'y=1']);
-    expect(world.notices).toEqual([notesRestores ? 'historyChanged' : 'olderRecordsMissed']);
+    expect(world.notices).toEqual(['olderRecordsMissed']);
   });
 
   it('loses the partitions that the backup does not have, and reports a topic that it does not have', async () => {
-    const { world, backup } = await restorable(['a=1'], []);
+    const { world, backup } = await copied(['a=1'], []);
     await servicesOf(world.server).controller.createPartitions('list', 3, null, false);
     await world.createTopic('later');
     await returns(world);
@@ -170,7 +140,7 @@ describe.each([false, true])('a mirror of a restored server (leap: %s)', (notesR
 
   it('recognises a large last batch without downloading it', async () => {
     const large = (key: string): string => `${key}=${'x'.repeat(200_000)}`;
-    const { world, backup } = await restorable(['a=1'], [large('b')]);
+    const { world, backup } = await copied(['a=1'], [large('b')]);
     world.link.downloadedBytes = 0;
     await returns(world);
     expect(world.link.downloadedBytes).toBeLessThan(20_000);
@@ -226,39 +196,6 @@ it('a consumer gives up its position when a restored server stays in an older le
   await consumer.poll();
   await world.restore(backup, async () => {});
   await expect(consumer.poll(undefined, { waitMs: 60_000 })).rejects.toThrow(NoOffset);
-  cluster.close();
-});
-
-it('consumers miss no new record after a leap, also from a committed leader epoch', async () => {
-  const world = await MirrorWorld.start({ 'offsets.topic.num.partitions': '1' });
-  world.notesRestores = true;
-  await world.createTopic('list');
-  const bootstrap = [{ host: 'broker', port: 9092 }];
-  const cluster = new Cluster(world.host, { bootstrap });
-  const keysOf = async (consumer: Consumer, count: number): Promise<string[]> => {
-    const keys: string[] = [];
-    while (keys.length < count)
-      for (const { key } of (await consumer.poll())?.records ?? []) keys.push(utf8Decode(key!));
-    return keys;
-  };
-  const open = async (): Promise<Consumer> => {
-    const consumer = new Consumer(cluster, { from: 'earliest', group: 'group', autoCommit: false });
-    await consumer.assign([{ topic: 'list', partition: 0 }]);
-    return consumer;
-  };
-  const running = await open();
-  await world.write('list', 'a=1');
-  await keysOf(running, 1);
-  await running.commit([{ topic: 'list', partition: 0, offset: 1, leaderEpoch: 0 }]);
-  const backup = await world.backUp();
-  await world.write('list', 'b=1');
-  await keysOf(running, 1);
-  for (const key of ['x', 'y']) {
-    await world.pass(5_000);
-    await world.restore(backup, () => world.write('list', `${key}=1`, 'z=1'));
-    expect(await keysOf(await open(), 2)).toEqual([key, 'z']);
-    expect(await keysOf(running, 2)).toEqual([key, 'z']);
-  }
   cluster.close();
 });
 

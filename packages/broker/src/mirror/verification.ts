@@ -3,7 +3,7 @@
  * and change nothing.
  */
 import type { PartitionLog } from '@odradek/log';
-import { ErrorCode, epochBeforeLeap } from '@odradek/protocol';
+import { ErrorCode } from '@odradek/protocol';
 import type { PartitionReplica, Truncation } from '@odradek/replication';
 import type { ComparedLogs } from './compared-logs.ts';
 import type { MirrorSource } from './mirror-source.ts';
@@ -14,9 +14,8 @@ import type { SourceTime } from './source-time.ts';
  * How to repair a mirror whose end is not in the log of the source. Undefined if it must start again.
  *
  * A truncation is enough after an unclean election, because the records that replace the lost ones have a higher leader
- * epoch. A reader that returns with an old position then notices the loss (KIP-320). After a restore the epochs may repeat,
- * and only a new topic id tells such a reader. A restore whose epoch has leapt is no election either: a standby may have the
- * only copy of the lost records, and compaction may have removed the rows that those have replaced.
+ * epoch. A reader that returns with an old position then notices the loss (KIP-320). After a restore the epochs repeat,
+ * and only a new topic id tells such a reader.
  */
 export const truncationFor = async (
   source: MirrorSource,
@@ -24,7 +23,7 @@ export const truncationFor = async (
   replica: PartitionReplica,
   isBehind: boolean,
 ): Promise<Truncation | undefined> => {
-  const { latestEpoch, logStartOffset, logEndOffset } = replica.log!;
+  const { latestEpoch, logEndOffset } = replica.log!;
   const asked = latestEpoch < 0 ? leaderEpoch : latestEpoch;
   const { topics } = await source.offsetsForLeaderEpoch(leader, {
     replicaId: -1,
@@ -42,10 +41,6 @@ export const truncationFor = async (
     return undefined;
   }
   if (epoch < 0 || latestEpoch < 0 || leaderEpoch <= latestEpoch) return undefined;
-  const beforeLeap = epochBeforeLeap(leaderEpoch);
-  // A log that was empty in the backup has no earlier epoch to name.
-  if (beforeLeap !== undefined && (epoch <= beforeLeap || endOffset <= logStartOffset))
-    return undefined;
   const cut = replica.divergenceFrom({ epoch, endOffset });
   return cut.kind === 'cut' && cut.endOffset === endOffset ? cut : undefined;
 };

@@ -43,15 +43,12 @@ export class MirrorWorld {
   readonly reports: MirrorSnapshot[] = [];
   /** By how much the clock of the device is ahead. */
   deviceSkewMs = 0;
-  /** Whether the server knows that it was restored, as after `odradek restore`. Its leader epochs then leap. */
-  notesRestores = false;
   /** Takes the connections of the device. */
   accept = (end: Connection): void => this.acceptAtServer(end);
   readonly #serverConfig: Config;
   readonly #connections: ConnectionPair[] = [];
   #isOffline = false;
   #isRestoring = false;
-  #restoredMs: number | undefined;
 
   private constructor(serverConfig: Config) {
     this.#serverConfig = { 'log.cleaner.enable': 'false', ...serverConfig };
@@ -142,7 +139,6 @@ export class MirrorWorld {
 
   /** Nobody can connect to the restored server until `meanwhile` has ended. */
   async restore(backup: Backup, meanwhile: () => Promise<unknown>): Promise<void> {
-    if (this.notesRestores) this.#restoredMs = this.clock.wallTimeMs();
     this.#isRestoring = true;
     await this.server.stop();
     const disk = new MemoryDisk({ random: seededRandom(5) });
@@ -247,14 +243,8 @@ export class MirrorWorld {
   }
 
   async #startServer(disk: MemoryDisk | undefined): Promise<void> {
-    // With the same seed, the changed metadata would get the same stamp.
-    const seed = 7 + (this.#restoredMs === undefined ? 0 : this.clock.monotonicMs());
-    const options = { seed, clock: this.clock, config: this.#serverConfig };
-    this.server = await startTestBroker({
-      ...options,
-      restoredMs: this.#restoredMs,
-      ...(disk && { disk }),
-    });
+    const options = { seed: 7, clock: this.clock, config: this.#serverConfig };
+    this.server = await startTestBroker({ ...options, ...(disk && { disk }) });
   }
 
   async #startDevice(disk: MemoryDisk | undefined): Promise<void> {

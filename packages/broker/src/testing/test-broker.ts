@@ -105,7 +105,6 @@ const noCompression: Compression = {
 };
 
 export interface TestBrokerOptions {
-  readonly restoredMs?: number | undefined;
   /** By default all parts run from the start. */
   readonly parts?: Pick<BrokerOptions, 'importedParts' | 'loadsPartsOnDemand'>;
   readonly config?: Readonly<Record<string, string>>;
@@ -146,7 +145,6 @@ export const prepareTestBroker = (options: TestBrokerOptions = {}): TestBroker =
     crc32c: crc32cJs,
     compression: options.compression ?? noCompression,
     ...(options.parts ?? { importedParts: allParts }),
-    restoredMs: options.restoredMs,
     bootId: `boot ${options.boots ?? 0}`,
     ...(options.createTokenVerifier && { createTokenVerifier: options.createTokenVerifier }),
     ...(options.software && { software: options.software }),

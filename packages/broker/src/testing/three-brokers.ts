@@ -10,7 +10,7 @@ const LISTENER = { name: 'PLAINTEXT', host: 'broker', port: 9092 };
 const STEP_MS = 10;
 const WAIT_MS_MAX = 60_000;
 
-type MemberOptions = Pick<TestBrokerOptions, 'disk' | 'software' | 'restoredMs'>;
+type MemberOptions = Pick<TestBrokerOptions, 'disk' | 'software'>;
 
 export class ThreeBrokers {
   /** The connections between brokers. `ends` has the two node ids. */
@@ -27,20 +27,6 @@ export class ThreeBrokers {
 
   member(id: number): TestBroker {
     return this.#members[id - 1]!;
-  }
-
-  get wallTimeMs(): number {
-    return this.#clock.wallTimeMs();
-  }
-
-  /** Starts all brokers again after `stop`, by default with their disks. */
-  async startAllAgain(optionsOf: (id: number) => MemberOptions): Promise<void> {
-    this.#running.clear();
-    for (const id of NODE_IDS) {
-      this.#members[id - 1] = this.#prepare(id, { disk: this.member(id).disk, ...optionsOf(id) });
-      this.#running.add(this.member(id));
-    }
-    await this.start();
   }
 
   async start(): Promise<void> {

@@ -68,8 +68,6 @@ export interface ClusterOptions {
   readonly replicas: () => ReplicaManager | undefined;
   /** Whether this broker cannot apply metadata changes, and therefore must not serve clients. */
   readonly isBehind: () => boolean;
-  /** Set if this node's data folder was restored. */
-  readonly restoredMs?: number | undefined;
   /** For simulations only. */
   readonly probe?: Probe | undefined;
 }
@@ -188,7 +186,6 @@ export class Cluster implements ClusterMember {
       image,
       settings,
       features: this.#options.features,
-      restoredMs: this.#options.restoredMs,
       clock,
       random,
       logger,

@@ -2,6 +2,7 @@
  * Creates the `ClusterController`, which fences brokers, elects leaders and changes the replicas of partitions. Its
  * settings come from the broker's configuration.
  */
+import type { Clock, Random } from '@odradek/ports';
 import type { QuorumMember } from '@odradek/quorum';
 import {
   ClusterController,
@@ -15,7 +16,7 @@ export const createClusterController = (
   quorum: QuorumMember,
   image: MetadataImage,
   settings: Settings,
-  { clock, random, restoredMs }: Pick<ClusterControllerOptions, 'clock' | 'random' | 'restoredMs'>,
+  { clock, random }: { readonly clock: Clock; readonly random: Random },
   members: () => readonly Member[],
   askLogInfo?: ClusterControllerOptions['askLogInfo'],
 ): ClusterController =>
@@ -28,7 +29,6 @@ export const createClusterController = (
     },
     clock,
     random,
-    restoredMs,
     members,
     heartbeatTimes: () => ({
       sessionTimeoutMs: settings.broker['broker.session.timeout.ms'],

@@ -49,7 +49,6 @@ function join(broker: BrokerFacts): Cluster {
     services: () => broker.core?.services,
     replicas: () => broker.core?.services.replicas,
     isBehind: () => broker.isBehind,
-    restoredMs: options.restoredMs,
     probe: options.probe,
   });
 }

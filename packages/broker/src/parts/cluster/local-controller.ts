@@ -29,8 +29,6 @@ export interface LocalControllerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  /** Set if this node's data folder was restored. */
-  readonly restoredMs?: number | undefined;
   /** Sends a request to any broker, which may be this one. */
   readonly ask: AskReplica;
   /** Brokers without a connection to this one. */

@@ -5,7 +5,7 @@ import type { FollowedPartition } from '../log/followed-partition.ts';
 /** Asks ListOffsets for the end of the log, and so for the present leader epoch. */
 const LATEST = -1;
 
-/** The offset at which a restore or the promotion of a link has last continued the log. Undefined if none has. */
+/** The offset at which the promotion of a link has last continued the log. Undefined if none has. */
 export async function offsetOfLeap({ client }: FollowedPartition): Promise<number | undefined> {
   const { cluster, topic, partition } = client;
   const ends = await lookUpOffsets(cluster, [{ topic, partition, timestamp: LATEST }], false);

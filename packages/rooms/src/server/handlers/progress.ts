@@ -111,7 +111,7 @@ export class ProgressRow {
     return row && (await mayHaveMovedSince(state, row.offset)) ? row.timestampMs : undefined;
   }
 
-  /** Whether a link or a backup has brought the row here. */
+  /** Whether a link has brought the row here. */
   async isFromBeforeLeap(): Promise<boolean> {
     const { partition } = this.#logs.state;
     const row = await partition.row(PROGRESS_ROOM, this.#key);

@@ -49,7 +49,6 @@ import {
   type LeaderlessPartition,
   type ReplicaLogInfo,
 } from './unclean-recovery.ts';
-import { decideLeapAfterRestore } from '../../../controller/leap-after-restore.ts';
 import { misplacedLeaders } from './leader-balance.ts';
 import { decided, refuse, type Decision } from '../../../controller/outcome.ts';
 import { ProducerIdBlocks } from '../../../controller/producer-ids.ts';
@@ -68,9 +67,7 @@ export interface ClusterControllerOptions {
   readonly quorum: Pick<QuorumMember, 'propose'>;
   readonly image: MetadataImage;
   readonly policy: TopicPolicy;
-  readonly clock: Pick<Clock, 'monotonicMs' | 'wallTimeMs'>;
-  /** Set if this node's data folder was restored. */
-  readonly restoredMs?: number | undefined;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly random: Random;
   readonly heartbeatTimes: () => HeartbeatTimes;
   /** The offset up to which the metadata log is committed and applied here. */
@@ -163,13 +160,8 @@ export class ClusterController {
 
   /** Returns the broker epoch. */
   async register(registration: ClusterRegistration): Promise<Decision<number>> {
-    const { image, policy, metadataOffset, restoredMs } = this.#options;
+    const { image, policy, metadataOffset } = this.#options;
     const { nodeId, software } = registration;
-    if (restoredMs !== undefined) {
-      // No restored broker leads before it is registered, so no new record gets an old epoch.
-      const leap = await this.#leapAfterRestore(restoredMs);
-      if (!leap.ok) return leap;
-    }
     const result = await this.#change(`broker ${nodeId}`, () => {
       const tooOld = software && whyTooOld(nodeId, software, image);
       if (tooOld !== undefined) return refuse(ErrorCode.UNSUPPORTED_VERSION, tooOld);
@@ -187,13 +179,6 @@ export class ClusterController {
     });
     if (result.ok) this.heartbeats.registered(nodeId, metadataOffset());
     return result;
-  }
-
-  #leapAfterRestore(restoredMs: number): Promise<Decision<null>> {
-    const { image, clock } = this.#options;
-    return this.#change('leader epochs', () =>
-      decided({ ops: decideLeapAfterRestore(restoredMs, clock.wallTimeMs(), image), value: null }),
-    );
   }
 
   async heartbeat(request: HeartbeatRequest): Promise<Decision<HeartbeatReply>> {
