@@ -45,7 +45,7 @@ describe('voters at the ports of controller listeners', () => {
     expect(errors).toEqual([]);
     expect(listeners).toEqual(['PLAINTEXT :19092 INNER://b:19092', 'WS :9093 WS://b:9093']);
     const entrances = entrancesOf(parsed, 'broker').filter(({ port }) => port === 9093);
-    expect(entrances.map(({ name }) => name)).toEqual(['peer', 'health']);
+    expect(entrances.map(({ name }) => name)).toEqual(['peer', 'peerTicket', 'health']);
   });
 
   it('a single node does not open the port', async () => {
