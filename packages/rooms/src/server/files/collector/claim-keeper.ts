@@ -4,6 +4,7 @@
  * To a server that starts, a snapshot of a running deployment looks like its own log after a crash. So the server is *on probation*
  * until a running original would have renewed the claim (docs/internals/files.md#claims).
  */
+import { ClientClosed } from '@odradek/client';
 import type { Services } from '../../services.ts';
 import { inTime, sharingRuns } from '../../waiting.ts';
 import type { ClaimHolder, StoreClaim } from '../api.ts';
@@ -19,7 +20,9 @@ type State =
   /** `failure` is set while the store or the log cannot be read. */
   | { readonly name: 'probation'; readonly failure?: { readonly error: unknown } }
   | { readonly name: 'holding' }
-  | { readonly name: 'released' };
+  | { readonly name: 'released' }
+  /** The server stops during its probation. A renewal would remove the mark of its predecessor's orderly stop. */
+  | { readonly name: 'givenUp' };
 
 export class ClaimKeeper implements ClaimHolder {
   readonly #services: Services;
@@ -58,6 +61,7 @@ export class ClaimKeeper implements ClaimHolder {
   }
 
   async release(): Promise<void> {
+    if (this.#state.name === 'probation') this.#enter({ name: 'givenUp' });
     if (!this.#isShared || this.#state.name !== 'holding') return;
     const { clock, logger } = this.#services;
     this.#state = { name: 'released' };
@@ -130,9 +134,11 @@ export class ClaimKeeper implements ClaimHolder {
       if (state.failure) throw state.failure.error;
       await changes.until(() => this.#state !== state);
     }
+    if (this.#state.name === 'givenUp') throw new ClientClosed('the server stops');
   }
 
   #enter(state: State): void {
+    if (this.#state.name === 'givenUp') return;
     this.#state = state;
     this.#services.logs.state.partition.changes.notify();
   }
