@@ -73,7 +73,8 @@ describe('a loop under a view', () => {
       await loop.news();
       await away(page, () => desk.put('tickets', 'k1', null));
       page.receivedRecords = 0;
-      expect([await loop.news(), page.receivedRecords]).toEqual([[], 0]);
+      // The one record is the loop's position, which has no key.
+      expect([await loop.news(), page.receivedRecords]).toEqual([[], 1]);
       await away(page, async () => {
         await desk.put('tickets', 'k0', null);
         await desk.put('tickets', 'k2', { n: 2, owner: 'bob' });
