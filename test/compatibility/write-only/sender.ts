@@ -53,5 +53,5 @@ export async function loseRecord(folder: string, isReplayed = false): Promise<vo
   await writeAsOther(folder, isReplayed ? beforeMs : Date.now());
 }
 
-/** The same with the note of `odradek restore`, and with an old timestamp. So only the leap shows the loss. */
+/** The same with an old timestamp. Only a8a06b3a raises the leader epoch at the note of a restore, which then shows the loss. */
 export const loseRecordToReplay = (folder: string): Promise<void> => loseRecord(folder, true);
