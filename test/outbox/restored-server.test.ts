@@ -10,7 +10,7 @@ import { produceApi } from '../../packages/client/src/cluster/api.ts';
 import { text } from './outbox-setup.ts';
 import { VirtualSetup } from './virtual-setup.ts';
 import type { Imitation } from './virtual-setup.ts';
-import { writeOnly } from './write-only.ts';
+import { writeOnly, writeOnlyWithVerdicts } from './write-only.ts';
 
 type Produce = Body<typeof produceRequest>;
 
@@ -193,9 +193,7 @@ describe('after a restore, an outbox', () => {
     VirtualSetup.run(async (setup) => {
       await loseTwo(setup);
       await setup.write('t', 'x', 'y', 'z');
-      const partitions = [{ errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }];
-      setup.imitation = (api, _, pass) =>
-        api === 'Fetch' ? Promise.resolve({ errorCode: 0, responses: [{ partitions }] }) : pass();
+      setup.imitation = writeOnly;
       setup.startSender();
       await setup.publish('t', 'd');
       expect(await setup.values('t')).toEqual(['a', 'x', 'y', 'z', 'd']);
@@ -250,6 +248,45 @@ describe('after a restore, an outbox', () => {
       await setup.rest();
       expect(kinds(setup)).toEqual(['serverWentBack']);
     }));
+
+  it.each([
+    ['a replay has refilled the log', false],
+    ['the connection has ended right after the batch', true],
+  ])('resends exactly the lost records that it may not read, although %s', (_, isCut) =>
+    VirtualSetup.run(async (setup) => {
+      const earlierMs = setup.clock.wallTimeMs();
+      setup.imitation = writeOnlyWithVerdicts;
+      setup.startSender();
+      await setup.publish('t', 'a');
+      await setup.stopSender();
+      const backup = await setup.backUp();
+      let isSent = false;
+      setup.imitation = async (api, body, pass) => {
+        if (isSent && isCut) throw new ConnectionLost('cut');
+        isSent ||= api === 'Produce';
+        return writeOnlyWithVerdicts(api, body, pass);
+      };
+      setup.startSender();
+      await setup.publish('t', 'b');
+      await setup.stopSender();
+      await setup.restore(backup);
+      await setup.pass(2_000);
+      const producer = new Producer(setup.server());
+      const timestampMs = isCut ? setup.clock.wallTimeMs() : earlierMs;
+      for (const value of 'xy') await producer.send('t', { value: text(value), timestampMs });
+      await producer.close();
+      setup.imitation = writeOnlyWithVerdicts;
+      setup.startSender();
+      await setup.rest();
+      expect(await setup.values('t')).toEqual(['a', 'x', 'y', 'b']);
+      // A restore that has lost nothing is no reason for a notice.
+      await setup.restore(await setup.backUp());
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toMatchObject([
+        { kind: 'serverWentBack', resent: [range(1, 1)], lost: [] },
+      ]);
+    }),
+  );
 
   it('misses no record that it may not read, if the clock of another producer is ahead', () =>
     VirtualSetup.run(async (setup) => {
@@ -386,6 +423,10 @@ describe('without a loss, an outbox', () => {
       setup.startSender();
       await setup.rest();
       expect(setup.asked).toContain('Fetch');
+      await setup.stopSender();
+      setup.imitation = writeOnlyWithVerdicts;
+      setup.startSender();
+      await setup.rest();
       expect(setup.asked).not.toContain('Produce');
       expect(kinds(setup)).toEqual([]);
     }, CLEANING),

@@ -3,6 +3,8 @@
  * earliest, max timestamp, and the values for tiered storage.
  */
 import { ErrorCode, listOffsetsRequest, listOffsetsResponse, type Body } from '@odradek/protocol';
+import { BatchVerdict, batchesIn, verdictOn, type MarkedBatch } from '@odradek/protocol';
+import type { Offset } from '@odradek/protocol';
 import type { PartitionLog } from '@odradek/log';
 import type { BrokerServices } from '../services.ts';
 import { handler } from './handler.ts';
@@ -35,6 +37,7 @@ interface Found {
   readonly timestamp: number;
   readonly offset: number;
   readonly leaderEpoch: number;
+  readonly verdict?: BatchVerdict;
 }
 
 const notFound = (errorCode: ErrorCode): Found => ({
@@ -90,7 +93,7 @@ const duplicatesIn = (topics: Request['topics']): ReadonlySet<string> => {
 const lookUp = async (
   broker: BrokerServices,
   topic: string,
-  requested: { partitionIndex: number; currentLeaderEpoch: number; timestamp: number },
+  requested: Request['topics'][number]['partitions'][number],
   isCommitted: boolean,
   { apiVersion, isConsumer }: { readonly apiVersion: number; readonly isConsumer: boolean },
 ): Promise<Found> => {
@@ -123,6 +126,7 @@ const lookUp = async (
   );
   if (requested.timestamp === LATEST && beyond.errorCode !== ErrorCode.NONE) return beyond;
   try {
+    if (requested.sent.count > 0) return await lookForSent(log, requested.sent);
     const { leaderEpoch } = found.assignment;
     return (await findOffset(log, requested.timestamp, isCommitted, leaderEpoch)) ?? beyond;
   } catch (cause) {
@@ -137,6 +141,19 @@ const lookUp = async (
     return notFound(ErrorCode.KAFKA_STORAGE_ERROR);
   }
 };
+
+/** Lets a user who may write but not read find out whether a restore has lost a batch (docs/internals/outbox.md). */
+async function lookForSent(log: PartitionLog, sent: MarkedBatch): Promise<Found> {
+  const answer = notFound(ErrorCode.NONE);
+  if (sent.baseOffset < log.logStartOffset) return { ...answer, verdict: BatchVerdict.HELD };
+  const options = { maxBytes: 1, atLeastOneBatch: true, below: log.highWatermark };
+  const result = await log.read(sent.baseOffset as Offset, options);
+  const [bytes] = result.status === 'ok' ? result.records : [];
+  const [batch] = bytes ? batchesIn(bytes) : [];
+  // The client asks only about batches in front of the end that it was told. So the log has changed just now.
+  if (batch === undefined) return notFound(ErrorCode.OFFSET_NOT_AVAILABLE);
+  return { ...answer, verdict: verdictOn(sent, batch) };
+}
 
 /** Undefined when no committed record matches. */
 const findOffset = async (

@@ -102,7 +102,7 @@ describe('an offset', () => {
     void append('b');
     const broker = { image: imageOf([{}]), replicas: { get: () => replica } };
     const ask = async (timestamp: number, apiVersion = 5, replicaId = -1): Promise<unknown> => {
-      const partitions = [{ partitionIndex: 0, timestamp, currentLeaderEpoch: -1 }];
+      const partitions = [{ partitionIndex: 0, timestamp, currentLeaderEpoch: -1, sent: {} }];
       const request = { replicaId, isolationLevel: 0, topics: [{ name: WORDS, partitions }] };
       const answer = listOffsets.handle(broker as never, request as never, { apiVersion } as never);
       return ((await answer) as Body<typeof listOffsetsResponse>).topics[0]!.partitions[0];

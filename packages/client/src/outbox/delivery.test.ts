@@ -2,14 +2,13 @@
  * An outbox stores records on a local broker until a remote server has accepted them. This file tests that the outbox
  * writes each record to that server exactly once, even if responses are lost or the server forgets the producer id.
  */
-import { crc32cJs } from '@odradek/protocol';
+import { crc32cJs, markOf } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { BrokerError, ConnectionLost } from '../errors/errors.ts';
 import { ManualClock } from '../testing/manual-clock.ts';
 import { Delivery } from './delivery.ts';
 import type { OutboxEntry } from './entry.ts';
 import type { Plan } from './ledger.ts';
-import { markOf } from './own-batch.ts';
 import { ServerClock } from './server-clock.ts';
 import type { SearchResult } from './server-log.ts';
 import { UploadPace } from './upload-pace.ts';

@@ -4,7 +4,7 @@
  * server recognises repeated batches. The timestamps are those of each attempt, which the server does not compare.
  */
 import type { AbortSignalLike } from '@odradek/ports';
-import { ErrorCode, buildBatch } from '@odradek/protocol';
+import { ErrorCode, buildBatch, markOf } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { BrokerError, ClientClosed, asError } from '../errors/errors.ts';
@@ -13,7 +13,7 @@ import type { OutboxEntry } from './entry.ts';
 import type { JournalEvent, Plan, PlannedBatch, RefusedEntry, SenderIdentity } from './ledger.ts';
 import { describeRanges } from './notice.ts';
 import type { NoticeKind, RecordRange, UndatedNotice } from './notice.ts';
-import { isDistinctive, markOf } from './own-batch.ts';
+import { isDistinctive } from './own-batch.ts';
 import { noticeOfLosses } from './sent-check.ts';
 import type { SentBatch } from './sent-history.ts';
 import { stamped } from './server-clock.ts';

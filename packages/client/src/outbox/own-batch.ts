@@ -7,7 +7,6 @@
  * server allows for a producer that it does not know (KIP-360). So the header of a batch identifies it.
  */
 import type { Random } from '@odradek/ports';
-import { crc32cJs, utf8Encode } from '@odradek/protocol';
 import type { HeaderInput, RecordInput } from '@odradek/protocol';
 import { asCreated } from '../records/created-at.ts';
 import type { Identity } from '../producer/producer.machine.ts';
@@ -34,10 +33,6 @@ export const randomFirstSequence = (random: Random): number =>
 
 /** Whether no other producer has a batch with this sequence number. Otherwise only the records identify the batch. */
 export const isDistinctive = (baseSequence: number): boolean => baseSequence >= FIRST_SEQUENCE_MIN;
-
-/** A short form of the numbers for the journal. Compaction and compression change none of them. */
-export const markOf = ({ producerId, producerEpoch, baseSequence }: BatchNumbers): number =>
-  crc32cJs(utf8Encode(`${producerId} ${producerEpoch} ${baseSequence}`)) >>> 0;
 
 export function hasSameContent(stored: StoredRecord, own: RecordInput | undefined): boolean {
   if (own === undefined) return false;

@@ -8,6 +8,7 @@
  * before it sends there, unless the server has answered without a pause since the last check.
  */
 import type { Clock } from '@odradek/ports';
+import { BatchVerdict, verdictOn } from '@odradek/protocol';
 import type { RecordInput } from '@odradek/protocol';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
@@ -15,7 +16,7 @@ import { partitionOf } from './ledger.ts';
 import type { JournalEvent, Ledger } from './ledger.ts';
 import { describeRanges } from './notice.ts';
 import type { RecordRange, UndatedNotice } from './notice.ts';
-import { hasSameContent, isDistinctive, markOf } from './own-batch.ts';
+import { hasSameContent, isDistinctive } from './own-batch.ts';
 import { rangeOf, sentByPartition } from './sent-history.ts';
 import type { Sent, SentBatch } from './sent-history.ts';
 import type { ServerLog } from './server-log.ts';
@@ -25,7 +26,7 @@ export interface SentCheckOptions {
   readonly clock: Clock;
   readonly log: Pick<
     ServerLog,
-    'read' | 'recordsOf' | 'latestMs' | 'firstAfter' | 'epochOf' | 'endOfEpoch'
+    'read' | 'verdictOn' | 'recordsOf' | 'latestMs' | 'firstAfter' | 'epochOf' | 'endOfEpoch'
   >;
   readonly isWriteOnly: (topic: string) => boolean;
   /** The server's time, as far as it is known. */
@@ -44,8 +45,7 @@ export interface Loss {
 /** What the journal notes of partitions that the user may not read. */
 export type Signs = Pick<Extract<JournalEvent, { type: 'settled' }>, 'latestMs' | 'leaderEpochs'>;
 
-/** 'held' includes a batch that retention has deleted. 'compacted': no batch has its offsets any more. */
-type Verdict = 'held' | 'lost' | 'compacted' | 'unknown';
+const { NONE, HELD, LOST, COMPACTED } = BatchVerdict;
 
 /** After a longer pause, the server may have been replaced behind a gateway, or while the device slept. */
 const PAUSE_MS_MAX = 2_000;
@@ -60,7 +60,7 @@ export class SentCheck {
   #checked = new Set<string>();
   /** Those of them that were checked since the last pause. */
   #fresh = new Set<string>();
-  /** Topics that the user may not read. Only their end offsets, leader epochs and timestamps are compared. */
+  /** Topics that the user may not read, at a server that gives no verdicts. Only their ends, leader epochs and timestamps are compared. */
   #unreadable = new Set<string>();
   #sinceAnswer: Stopwatch | undefined;
 
@@ -105,7 +105,7 @@ export class SentCheck {
     );
   }
 
-  /** What was sent to the partition, if the user may not read it. */
+  /** What was sent to the partition, if no check could look at its batches. */
   unread(ledger: Ledger, partition: TopicPartition): readonly RecordRange[] {
     if (!this.#unreadable.has(partition.topic)) return [];
     return rangeOf(sentByPartition(ledger).get(keyOf(partition)) ?? []);
@@ -192,9 +192,9 @@ export class SentCheck {
     for (let reads = 0; open.length > 0 && reads < READS_MAX; reads++) {
       const at = reads === 0 ? open.at(-1)! : open[open.length >> 1]!;
       const verdict = await this.#verdictOn(sent[at]!);
-      if (verdict === 'held') held = at;
-      else if (verdict === 'lost') lost = at;
-      else if (verdict === 'compacted') isLastCompacted ||= at === sent.length - 1;
+      if (verdict === HELD) held = at;
+      else if (verdict === LOST) lost = at;
+      else if (verdict === COMPACTED) isLastCompacted ||= at === sent.length - 1;
       open = open.filter((each) => each > held && each < lost && each !== at);
     }
     if (lost === sent.length) {
@@ -214,25 +214,24 @@ export class SentCheck {
     };
   }
 
-  async #verdictOn(sent: Sent): Promise<Verdict> {
+  async #verdictOn(sent: Sent): Promise<number> {
     const { topic, baseOffset, count, mark, locals } = sent;
-    if (this.#unreadable.has(topic) || (mark === undefined && locals === undefined))
-      return 'unknown';
-    const { log, readOwn } = this.#options;
-    const batches = await log.read(sent, baseOffset);
-    if (typeof batches === 'number') return 'held';
+    if (this.#unreadable.has(topic) || (mark === undefined && locals === undefined)) return NONE;
+    const { log, readOwn, isWriteOnly } = this.#options;
+    const batches = isWriteOnly(topic) ? 'unreadable' : await log.read(sent, baseOffset);
+    if (typeof batches === 'number') return HELD;
     if (batches === 'unreadable') {
-      this.#unreadable.add(topic);
-      return 'unknown';
+      const told =
+        mark === undefined ? NONE : await log.verdictOn(sent, { baseOffset, count, mark });
+      if (told === NONE) this.#unreadable.add(topic);
+      return told;
     }
     const batch = batches[0]!;
-    if (batch.baseOffset >= baseOffset + count) return 'compacted';
-    if (batch.baseOffset !== baseOffset || batch.lastOffsetDelta + 1 !== count) return 'lost';
-    if (mark !== undefined && markOf(batch) !== mark) return 'lost';
-    if (locals === undefined || (mark !== undefined && isDistinctive(batch.baseSequence)))
-      return 'held';
+    const verdict = verdictOn(sent, batch);
+    const isIdentified = mark !== undefined && isDistinctive(batch.baseSequence);
+    if (verdict !== HELD || locals === undefined || isIdentified) return verdict;
     const [stored, own] = await Promise.all([log.recordsOf(batch), readOwn(locals)]);
-    return stored.every((record) => hasSameContent(record, own[record.index])) ? 'held' : 'lost';
+    return stored.every((record) => hasSameContent(record, own[record.index])) ? HELD : LOST;
   }
 }
 

@@ -1,7 +1,7 @@
 /** Reads the server's log for an outbox's sender, which looks for its own batches there. Nothing is retried here. */
-import { ErrorCode, batchesIn, recordsIn } from '@odradek/protocol';
-import type { BatchView, RecordInput } from '@odradek/protocol';
-import { fetchApi } from '../cluster/api.ts';
+import { BatchVerdict, ErrorCode, batchesIn, markOf, recordsIn } from '@odradek/protocol';
+import type { BatchView, MarkedBatch, RecordInput } from '@odradek/protocol';
+import { fetchApi, listOffsetsApi } from '../cluster/api.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { prepareCodec } from '../records/codecs.ts';
 import { endsOfEpochs, lookUpOffsets, timestampOf } from '../consumer/offset-lookup.ts';
@@ -9,7 +9,7 @@ import type { FoundOffset } from '../consumer/offset-lookup.ts';
 import { keyOf } from '../consumer/topic-partition.ts';
 import type { TopicPartition } from '../consumer/topic-partition.ts';
 import { BrokerError, check } from '../errors/errors.ts';
-import { hasSameContent, hasSameTime, markOf } from './own-batch.ts';
+import { hasSameContent, hasSameTime } from './own-batch.ts';
 import type { BatchNumbers, StoredRecord } from './own-batch.ts';
 
 export interface WantedBatch extends TopicPartition, BatchNumbers {
@@ -77,6 +77,24 @@ export class ServerLog {
     return offset < 0 ? Infinity : offset;
   }
 
+  /** Asks the server to look for a batch, which needs no right to read. Apache Kafka and Odradek 0.3.0 give no verdict. */
+  async verdictOn(
+    { topic, partition }: TopicPartition,
+    sent: MarkedBatch & { readonly mark: number },
+  ): Promise<number> {
+    const partitions = [{ partitionIndex: partition, timestamp: timestampOf('latest'), sent }];
+    const { topics } = await this.#cluster.ask(
+      this.#leaderOf({ topic, partition }),
+      listOffsetsApi,
+      { replicaId: -1, topics: [{ name: topic, partitions }] },
+    );
+    const answer = topics[0]?.partitions[0];
+    const code = answer?.errorCode ?? ErrorCode.OFFSET_NOT_AVAILABLE;
+    if (code !== ErrorCode.NONE) this.#cluster.forgetLeaders(topic);
+    check(code, { topic, partition });
+    return answer?.verdict ?? BatchVerdict.NONE;
+  }
+
   /**
    * Returns the batch that contains `offset`, or the next one if compaction has removed that. With `bytesMax`, later
    * batches follow. `offset` must be below the end of the log. A number is the start of a log that begins after
@@ -87,9 +105,7 @@ export class ServerLog {
     offset: number,
     bytesMax = 1,
   ): Promise<readonly BatchView[] | number | 'unreadable'> {
-    const leader = this.#cluster.leaderOf(topic, partition);
-    if (leader === undefined)
-      throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, { topic, partition });
+    const leader = this.#leaderOf({ topic, partition });
     const { errorCode, responses } = await this.#cluster.ask(leader, fetchApi, {
       maxWaitMs: 0,
       minBytes: 0,
@@ -159,6 +175,12 @@ export class ServerLog {
       value,
       headers,
     }));
+  }
+
+  #leaderOf(place: TopicPartition): number {
+    const leader = this.#cluster.leaderOf(place.topic, place.partition);
+    if (leader === undefined) throw new BrokerError(ErrorCode.LEADER_NOT_AVAILABLE, place);
+    return leader;
   }
 
   async #isIt(batch: BatchView, wanted: WantedBatch): Promise<boolean> {

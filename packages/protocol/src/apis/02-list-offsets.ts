@@ -8,9 +8,9 @@
  * - 8, 9 and 11: the timestamps -4 to -6, which are for tiered storage
  * - 10: a timeout in the request
  */
-import { array, errorCode, int8, int32, int64, string } from '../schema/fields.ts';
+import { array, errorCode, int8, int32, int64, string, struct, uint32 } from '../schema/fields.ts';
 import { type Body, message } from '../schema/message.ts';
-import { throttleTimeMs } from './common-fields.ts';
+import { EXTENSION_TAG, throttleTimeMs } from './common-fields.ts';
 
 /** Finds an offset: the earliest, the latest, or the first one at or after a timestamp. */
 export const listOffsetsRequest = /*@__PURE__*/ message(
@@ -30,6 +30,14 @@ export const listOffsetsRequest = /*@__PURE__*/ message(
          * milliseconds.
          */
         timestamp: int64(),
+        /**
+         * An extension of Odradek: asks for the `verdict` on a batch that the client has sent (batch-mark.ts). Other
+         * brokers ignore the field.
+         */
+        sent: struct(
+          { baseOffset: int64(), count: int32(), mark: uint32() },
+          { since: 6, tag: EXTENSION_TAG },
+        ),
       }),
     }),
     timeoutMs: int32({ since: 10 }),
@@ -54,6 +62,8 @@ export const listOffsetsResponse = /*@__PURE__*/ message(
         timestamp: int64({ default: -1 }),
         offset: int64({ default: -1 }),
         leaderEpoch: int32({ since: 4, default: -1 }),
+        /** An extension of Odradek: the BatchVerdict on the request's `sent`. */
+        verdict: int8({ since: 6, tag: EXTENSION_TAG }),
       }),
     }),
   }),

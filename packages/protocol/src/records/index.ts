@@ -1,3 +1,5 @@
+export { BatchVerdict, markOf, verdictOn } from './batch-mark.ts';
+export type { MarkedBatch } from './batch-mark.ts';
 export { BatchView, boundsAt, incrementSequence } from './batch-view.ts';
 export type { BatchBounds } from './batch-view.ts';
 export { batchesIn, completeBatchAt } from './batches.ts';
