@@ -5,7 +5,7 @@ import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.t
 import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
 import { countUnsentFiles } from '../../../packages/rooms/src/client/files/hook.ts';
 import { FileStore } from '../../../packages/rooms/src/client/files/stores.ts';
-import { KEPT } from '../../../packages/rooms/src/client/storage/format.ts';
+import { KEPT, WRITES } from '../../../packages/rooms/src/client/storage/format.ts';
 
 let server: TestServer;
 let ann: ReturnType<typeof openDevice>;
@@ -106,6 +106,59 @@ describe('an upload', () => {
     ann.reconnect();
     await server.pass(120);
     expect([server.counts.sent, ann.storage.bytes]).toEqual([10, 30]);
+  });
+});
+
+describe("the user's own file that the server denies after a connect", () => {
+  async function denied(quota = Infinity) {
+    const file = await uploaded(10);
+    const shown = ann.show(file);
+    await server.pass(1);
+    expect(ann.urls.size).toBe(1);
+    server.statuses.delete(file.key);
+    ann.storage.quota = quota;
+    ann.reconnect();
+    await server.pass(2);
+    return { file, shown };
+  }
+
+  it.each([Infinity, 0])('is stored but not shown, with a quota of %d', async (quota) => {
+    const { file, shown } = await denied(quota);
+    expect([shown.snapshot.state, ann.urls.size, ann.storage.bytes]).toEqual(['loading', 0, 10]);
+    const read = ann.files.obtain(file, 'read').catch((error: unknown) => error);
+    await server.pass(60);
+    expect(await read).toMatchObject({ errorName: 'FileUnknown' });
+    expect([shown.snapshot.state, ann.storage.bytes, ann.errors]).toEqual(['missing', 0, []]);
+  });
+
+  it('is not shown by a later page that is offline', async () => {
+    const { file } = await denied();
+    await ann.front.close();
+    ann = openDevice(server, 'ann', ann.storage);
+    ann.setOnline(false);
+    const shown = ann.show(file);
+    await server.pass(1);
+    expect([shown.snapshot.state, ann.urls.size]).toEqual(['offline', 0]);
+  });
+
+  it.each([Infinity, 0])('is shown again with its record, with a quota of %d', async (quota) => {
+    const { file, shown } = await denied(quota);
+    server.statuses.set(file.key, 'ready');
+    await server.pass(2);
+    expect([shown.snapshot.state, server.counts.fetched, ann.errors]).toEqual(['ready', 0, []]);
+  });
+
+  it('is shown as long as its write is being resent', async () => {
+    const { file, shown } = await denied();
+    const write = { sequence: 1, body: Buffer.from(JSON.stringify(file.ref)) };
+    await ann.outbox.transact('strict', async (all) => all.put(WRITES, 1, write));
+    ann.files.hear({ type: 'writes', set: [write] } as never);
+    await server.pass(1);
+    const { snapshot } = shown;
+    expect(snapshot.state).toBe('ready');
+    ann.reconnect();
+    await server.pass(70);
+    expect(shown.snapshot).toBe(snapshot);
   });
 });
 

@@ -31,6 +31,8 @@ export class Catalog {
   readonly #entries = new Map<string, Entry>();
   /** Drafts that count as 'uploading' in this tab, although a full device could not store that. */
   readonly #queuedDrafts = new Set<string>();
+  /** By path, the values of `isWithheld` that a full device could not store. */
+  readonly #unstored = new Map<string, boolean>();
   #loading: Promise<void> | undefined;
   #last: Promise<unknown> = Promise.resolve();
 
@@ -81,16 +83,40 @@ export class Catalog {
     });
   }
 
+  /** Another tab has changed the entry. With `isWithheld`, it could not store the change. */
+  hear(path: string, event?: EntryEvent, isWithheld?: boolean): Promise<void> {
+    if (isWithheld === undefined) this.#unstored.delete(path);
+    else this.#unstored.set(path, isWithheld);
+    return this.refresh(path, event);
+  }
+
+  /** Does nothing if the file has left the state in which the caller has seen it. */
+  async setWithheld(seen: Entry, isWithheld: boolean, event?: EntryEvent): Promise<void> {
+    const { path, state } = seen;
+    // What is not stored is told again, because a new tab has not heard it.
+    if (!!this.get(path)?.isWithheld === isWithheld && !this.#unstored.has(path)) return;
+    const decide: Decide = (it) => (it?.state === state ? { ...it, isWithheld } : it);
+    await this.change(path, 'relaxed', decide, event).catch((error: unknown) => {
+      if (!isFull(error)) throw error;
+      this.#options.post({ type: 'withheld', path, isWithheld });
+      return this.hear(path, event, isWithheld);
+    });
+  }
+
   /** Applies an event of entry.machine.ts, unless the file has left the state in which the caller has seen it. */
   send(seen: Entry, event: EntryEvent, failure?: Failure): Promise<void> {
     const state = entryMachine.states[seen.state].on![event];
-    if (state === 'ignored') return Promise.resolve();
+    const isKnown = event === 'server.has' || event === 'server.awaits';
+    if (state === 'ignored')
+      return isKnown ? this.setWithheld(seen, false, event) : Promise.resolve();
     const isDiscard = state === 'removed' && seen.state !== 'cached' && event !== 'file.erased';
     const decide = (entry: Entry | undefined): Entry | undefined => {
       if (entry?.state !== seen.state || (event === 'space.needed' && entry.isKept)) return entry;
       if (state === 'removed') return undefined;
       const hadRecord = entry.hadRecord === true || entry.state !== 'draft';
-      return { ...entry, state, failure, hadRecord, usedAtMs: this.#options.clock.wallTimeMs() };
+      const usedAtMs = this.#options.clock.wallTimeMs();
+      const isWithheld = entry.isWithheld === true && event === 'reference.lost';
+      return { ...entry, state, failure, hadRecord, usedAtMs, isWithheld };
     };
     const decideAndNote: Decide = async (before, transaction) => {
       const after = decide(before);
@@ -134,6 +160,7 @@ export class Catalog {
         else transaction.clear(blocksTableOf(before!.body));
         return after;
       });
+      this.#unstored.delete(path);
       if (entry?.state !== 'uploading') this.#queuedDrafts.delete(path);
       this.#options.post({ type: 'entry', path, event });
       this.#note(path, entry, event);
@@ -147,7 +174,9 @@ export class Catalog {
 
   #asKnown(stored: Entry | undefined): Entry | undefined {
     const isQueued = stored && lacksRecord(stored) && this.#queuedDrafts.has(stored.path);
-    return isQueued ? { ...stored, state: 'uploading' } : stored;
+    if (isQueued) return { ...stored, state: 'uploading', isWithheld: false };
+    const isWithheld = stored && this.#unstored.get(stored.path);
+    return isWithheld === undefined ? stored : { ...stored!, isWithheld };
   }
 
   /** Keeps the result of an earlier read from replacing that of a later change. */
@@ -161,7 +190,8 @@ export class Catalog {
     const before = this.#entries.get(path);
     if (entry) this.#entries.set(path, entry);
     else this.#entries.delete(path);
-    if (before?.state !== entry?.state || before?.body !== entry?.body)
+    const isSame = before?.state === entry?.state && before?.body === entry?.body;
+    if (!isSame || !before?.isWithheld !== !entry?.isWithheld)
       this.#options.onChange(path, before, event);
   }
 }

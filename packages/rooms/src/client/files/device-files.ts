@@ -187,6 +187,7 @@ export class DeviceFiles implements FilesPart {
   hear(message: ToFront): void {
     const { watch, tell } = this.#context;
     if (this.#drafts.size > 0) this.#drafts.written(writtenIn(message));
+    if (message.type === 'writes') this.#review.written(() => writtenIn(message));
     if (this.#connection !== 'online') return;
     if (message.type === 'erased') return this.#review.erased(message.tags, message.delayMs);
     this.#changes.hear(message);
@@ -300,7 +301,9 @@ export class DeviceFiles implements FilesPart {
   #receive(news: News): void {
     const { catalog, watch } = this.#context;
     if (news.type === 'entry')
-      catalog.refresh(news.path, news.event).catch(() => this.#loading.wake());
+      catalog.hear(news.path, news.event).catch(() => this.#loading.wake());
+    else if (news.type === 'withheld')
+      catalog.hear(news.path, undefined, news.isWithheld).catch(() => this.#loading.wake());
     else if (news.type === 'doubt') this.#review.doubt(news.room);
     else if (news.type === 'opened') this.#review.opened(news.path);
     else if (news.type === 'discarded') this.#context.report(discardError(news));
@@ -324,7 +327,8 @@ export class DeviceFiles implements FilesPart {
     this.#review.entryChanged(path, event);
     for (const reading of this.#readings.get(path) ?? []) reading.entryChanged(event);
     this.#waiting.check();
-    if (entry?.state === 'failed') report(this.uploads.get(path)!.error);
+    if (entry?.state === 'failed' && before?.state !== 'failed')
+      report(this.uploads.get(path)!.error);
     // A browser does not always announce that it has cleared the storage. The next step of the upload then finds no entry.
     const isLoss =
       event === 'storage.cleared' || event === 'server.awaits' || event === 'upload.refused';

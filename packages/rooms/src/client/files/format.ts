@@ -39,6 +39,8 @@ export interface Entry extends RoomFile {
   readonly failure?: Failure | undefined;
   /** Whether a draft has been in another state, so that a record has referred to it. */
   readonly hadRecord?: boolean;
+  /** Whether the bytes are stored but not shown, because the server denies the file and a restore may be the cause. */
+  readonly isWithheld?: boolean;
 }
 
 /** A file that was removed before its upload. Its name and its hash are left out, because no erasure reaches this note. */

@@ -57,6 +57,8 @@ export type News =
   | ({ readonly type: 'discarded' } & Discard)
   /** A tab uses a cached copy without having asked the server. */
   | { readonly type: 'opened'; readonly path: string }
+  /** A full device could not store this change of an entry. */
+  | { readonly type: 'withheld'; readonly path: string; readonly isWithheld: boolean }
   /** The room may have lost records. */
   | { readonly type: 'doubt'; readonly room: string };
 

@@ -9,6 +9,7 @@ import type { FileSnapshot, FileState, Upload } from './api.ts';
 import { readParts, safeBlobOf, safeUrlOf } from './content.ts';
 import type { FilesContext } from './context.ts';
 import { Download } from './download.ts';
+import { EVENT_OF_STATUS } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
 import { fileError, hasName, statusOf, storageError, throwIfAborted } from './failures.ts';
 import { isUnsent, type Entry, type RoomFile } from './format.ts';
@@ -66,7 +67,7 @@ export class Reading {
   readonly #purpose: Purpose;
   readonly #onChange: () => void;
   readonly #job: Job;
-  /** The server is asked only while the device has no entry. */
+  /** The server is asked only while the device has no entry, or withholds it. */
   #question: Question | undefined;
   #answer: (Answer & { readonly renewAtMs: number }) | undefined;
   #download: Download | undefined;
@@ -122,6 +123,7 @@ export class Reading {
     throwIfAborted(signal);
     const entry = catalog.get(this.#file.path);
     if (entry?.state === 'orphaned') return this.#miss('FileUnknown', 'its record was removed');
+    if (entry?.isWithheld) return this.#stored(this.#awaitRecord(entry));
     if (entry) return this.#stored(this.#open(entry, signal));
     if (this.#question === undefined) this.#ask();
     const status = this.#answer?.status;
@@ -137,6 +139,16 @@ export class Reading {
     const { turns, tabs } = this.#context;
     const queue = `download ${queueOf(this.#file)}`;
     return turns.take(queue, () => tabs.inTurn(queue, signal, () => this.#fetch(signal)));
+  }
+
+  /** The file is not yet missing, because a write that a restore has lost may be sent again at any moment. */
+  async #awaitRecord(entry: Entry): Promise<void> {
+    const { catalog, isOnline, isConnecting } = this.#context;
+    this.#dropResult();
+    if (this.#question === undefined) this.#ask();
+    this.#tell(isOnline() || isConnecting() ? 'loading' : 'offline');
+    const status = this.#answer?.status ?? 'unknown';
+    if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
   }
 
   async #open(entry: Entry, signal: AbortSignalLike): Promise<void> {

@@ -189,7 +189,31 @@ export class Review {
     const mayChange = (entry: Entry): boolean =>
       this.#hasExpired(entry) || (isUnsent(entry) && (isFull || hadRecord(entry)));
     const unused = ownUnknown.filter((entry) => mayChange(entry) && this.#isRecovered(entry));
+    const waiting = ownUnknown.filter(
+      (entry) => hadRecord(entry) && entry.state !== 'orphaned' && !unused.includes(entry),
+    );
+    await this.#withhold(waiting);
     await this.#removeUnused(unused, signal);
+  }
+
+  /** These files stay in case their records return. Meanwhile, only those of pending and refused writes are shown. */
+  async #withhold(entries: readonly Entry[]): Promise<void> {
+    if (entries.length === 0) return;
+    const { catalog, outbox } = this.#context;
+    const written = await idsInWrites(outbox, 'unsent');
+    for (const entry of entries) await catalog.setWithheld(entry, !written.has(entry.ref.id));
+    // The session may have queued a lost write meanwhile.
+    const since = await idsInWrites(outbox, 'unsent');
+    this.written(() => [...since]);
+  }
+
+  /** Pending writes refer to these files. Their ids are searched only if a file is withheld. */
+  written(findIds: () => readonly string[]): void {
+    const { catalog, report } = this.#context;
+    const withheld = catalog.list((it) => it.isWithheld === true);
+    const ids = new Set(withheld.length > 0 ? findIds() : []);
+    for (const entry of withheld)
+      if (ids.has(entry.ref.id)) catalog.setWithheld(entry, false).catch(report);
   }
 
   #hasExpired({ state, usedAtMs }: Entry): boolean {
@@ -215,7 +239,7 @@ export class Review {
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
-      else if (written.has(entry.ref.id)) continue;
+      else if (written.has(entry.ref.id)) await catalog.setWithheld(entry, false);
       else if (this.#hasExpired(entry)) await catalog.send(entry, 'file.unwanted');
       else if (hadRecord(entry) || everWritten?.has(entry.ref.id))
         await catalog.send(entry, 'record.removed');
