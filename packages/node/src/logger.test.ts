@@ -54,6 +54,13 @@ describe('the log as JSON', () => {
     expect(error.stack).toMatch(/cannot flush[\s\S]*caused by: Error: EIO/);
   });
 
+  it('does not repeat a cause that the message quotes', () => {
+    const { lines, logger } = record({ format: 'json' });
+    const cause = new Error('cannot flush: EIO', { cause: new Error('EIO') });
+    logger.error('the disk failed', { error: new Error('cannot close', { cause }) });
+    expect(JSON.parse(lines[0]!).error.message).toBe('cannot close: cannot flush: EIO');
+  });
+
   it('accepts errors of any type, and messages that look like a format string', () => {
     const { lines, logger } = record({ format: 'json' });
     logger.error('100%s sure %d', { error: 'just text' });

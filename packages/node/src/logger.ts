@@ -95,13 +95,28 @@ function adapt(to: PinoLike): Logger {
   };
 }
 
+const CAUSES_MAX = 16;
+
+/** The messages of an error and of its causes. Many errors quote their cause, which is then left out. */
+function messagesOf(error: Error): string {
+  let text = error.message;
+  let { cause } = error;
+  for (let depth = 0; depth < CAUSES_MAX; depth++) {
+    const { message, cause: next } = Object(cause) as Partial<Error>;
+    if (typeof message !== 'string') break;
+    if (!text.includes(message)) text += `: ${message}`;
+    cause = next;
+  }
+  return text;
+}
+
 /** Includes the whole chain of causes in the stack. Values that are not an Error are logged unchanged. */
 function describeError(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   const described = pino.stdSerializers.err(error);
   // Pino returns an error as it is if its message is not a string.
   if (typeof error.message !== 'string') return described;
-  described.message = withPlainMessages(described.message, error);
+  described.message = withPlainMessages(messagesOf(error), error);
   described.stack = withPlainMessages(described.stack, error);
   return described;
 }

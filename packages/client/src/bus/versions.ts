@@ -85,7 +85,8 @@ export function lifted<R extends Valued>(topic: Versioned, record: R, to = topic
       value = serde.serialize(data);
     } catch (cause) {
       const text = `${topic.name}: version ${from} cannot be read as ${to}: ${(cause as Error | undefined)?.message ?? String(cause)}`;
-      throw new Error(text, { cause });
+      // Only a migration's error tells more than the text does.
+      throw new Error(text, from < to ? { cause } : undefined);
     }
   return from === 1 && to === 1
     ? record
