@@ -1,5 +1,8 @@
 /** Tests tabs that differ in their tokens, their servers or their users. */
+import type { IncomingMessage } from 'node:http';
+import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { serveSite } from '../../scripts/first-record/site.mjs';
 import { patientContext } from '../support/patient-context.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { until } from '../support/until.ts';
@@ -31,6 +34,40 @@ it('a tab with a token sends the writes of a leader without one, and another ser
     isDurable: false,
     storageProblem: expect.stringContaining('OtherApp'),
   });
+});
+
+it('a tab that has opened offline closes its rooms if its token leads to another app than that of the leader', async () => {
+  await using context = await patientContext(browser);
+  await using other = await startRoomsSite({});
+  await using router = await serveSite(new Map());
+  let isUp = true;
+  router.server.on('upgrade', (request: IncomingMessage, ...rest: unknown[]) => {
+    const { files } = request.url!.includes('token=other') ? other : site;
+    if (isUp) files.server.emit('upgrade', request, ...rest);
+    else request.socket.destroy();
+  });
+  async function open(token: string) {
+    const tab = await site.visit(context, 'app');
+    const url = `${router.origin.replace('http', 'ws')}/bus?token=${token}`;
+    await call(tab, 'open', 'ann', 'tokens', { url, transport: 'websocket' });
+    return tab;
+  }
+  const statusOf = (tab: Page) => expect.poll(() => call(tab, 'status'));
+  const earlier = await open('1');
+  await statusOf(earlier).toMatchObject({ connection: 'online' });
+  await earlier.close();
+
+  isUp = false;
+  const [leader, renewed, stranger] = [await open('1'), await open('2'), await open('other')];
+  isUp = true;
+  await leader.evaluate('app.opened.resume()');
+  await statusOf(stranger).toMatchObject({
+    connection: 'closed',
+    storageProblem: expect.stringContaining('OtherApp'),
+  });
+  await call(renewed, 'publish', 'renewed');
+  await until(async () => (await site.stored('tokens')) === 'renewed');
+  expect(await call(leader, 'status')).toMatchObject({ connection: 'online' });
 });
 
 it('a tab leaves the lead to one of an earlier release only while it has no token', async () => {

@@ -14,7 +14,7 @@ export type { LinkEnd, ToFront, ToSession } from './link.ts';
 export { observerOf } from './observer.ts';
 export { claimStorage } from './session/own-app.ts';
 export type { Claim } from './session/own-app.ts';
-export { madeAtOf } from './session/url-parameters.ts';
+export { hasToken, madeAtOf } from './session/url-parameters.ts';
 export { RoomSession } from './session/session.ts';
 export type { SessionOptions } from './session/session.ts';
 export { MemoryStorage } from './storage/memory-storage.ts';

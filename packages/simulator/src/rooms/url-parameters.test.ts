@@ -1,8 +1,8 @@
 /** Tests that a write which is made offline reaches the app of its address and no other, whatever the query is. */
 import { claimStorage, madeAtOf, type MadeAt, type RefusedWrite } from '@odradek/rooms/client';
 import { expect, it } from 'vitest';
-import { ClientPage, hideFields } from '../testing/client-page.ts';
-import { messages, startTestWorld } from '../testing/test-app.ts';
+import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
+import { messages, startTestWorld, tasks, type Rules } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
 import { ROOMS_PORT } from './server-node.ts';
 
@@ -12,8 +12,12 @@ const LONG = 'f'.repeat(20);
 /** A query with the value `other` leads to a second app, and one with `silent` to no server. */
 async function start(isOtherNew = false) {
   const { world } = await startTestWorld({ servers: 1 });
-  const startOther = async () =>
-    (await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } })).world;
+  let otherRules: Rules | undefined;
+  async function startOther() {
+    const started = await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } });
+    otherRules = started.rules;
+    return started.world;
+  }
   let other = isOtherNew ? world : await startOther();
   const page = new ClientPage(world, 'ann');
   const { process, cluster } = startClient(world.environment, 'tab', 'tab');
@@ -48,6 +52,7 @@ async function start(isOtherNew = false) {
       .room(ROOM);
     return {
       reason,
+      room,
       write: () => world.result(room.publish(messages, { value: query })),
       async lead() {
         if (page.session) page.crash();
@@ -59,6 +64,7 @@ async function start(isOtherNew = false) {
   return {
     world,
     other,
+    otherRules: () => otherRules!,
     page,
     refused,
     network,
@@ -276,4 +282,42 @@ it('takes no write offline at a new token, once a token has led to another app',
   expect((await open('token=other')).reason).toContain('is not known to be the same');
   network.isUp = true;
   expect((await open('token=2')).reason).toBeUndefined();
+});
+
+it.each([
+  ['an older', false],
+  ['a newer', true],
+])('drops all data and says so once a token has led to %s app', async (_, isOtherNew) => {
+  const setup = await start(isOtherNew);
+  const { world, page, network, open } = setup;
+  const server = world.servers[0]!.server!.room(ROOM);
+  await world.result(server.publish(messages, { value: 'secret' }));
+  await world.result(server.publish(tasks, { key: 'a', value: { title: 'secret' } }));
+  const first = await open('token=1');
+  const stores = [watched(first.room.timeline(messages)), watched(first.room.rows(tasks))];
+  await first.lead();
+  await world.wait(2000);
+  for (const store of stores) store.stop();
+  await world.wait(2000);
+  if (isOtherNew) await setup.createOther();
+
+  network.isUp = false;
+  const second = await open('token=other');
+  const timeline = watched(second.room.timeline(messages));
+  await second.lead();
+  await world.until(() => timeline().messages.length === 1);
+  // The other app cannot answer for the room, so only its welcome tells that the data is not its own.
+  setup.otherRules().read = () => new Promise(() => {});
+  network.isUp = true;
+  page.session!.wake();
+  await world.wait(2000);
+  expect(timeline().messages).toEqual([]);
+  expect(new Set(page.errors.map((it) => it.errorName))).toEqual(new Set(['OtherApp']));
+
+  network.isUp = false;
+  const third = await open('token=other');
+  const rows = watched(third.room.rows(tasks));
+  await third.lead();
+  await world.wait(2000);
+  expect([third.reason, [...rows().rows]]).toEqual([undefined, []]);
 });

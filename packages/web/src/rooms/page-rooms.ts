@@ -6,6 +6,7 @@ import {
   claimStorage,
   countUnsent,
   countUnsentFiles,
+  hasToken,
   linkDirectly,
   madeAtOf,
   needsFileCode,
@@ -75,6 +76,7 @@ export type PageClaim = Claim & { unconfirmed: MadeAt | undefined };
 
 export const claimOf = (claim: Claim): PageClaim => ({
   ...claim,
+  reachedApps: new Set(),
   unconfirmed: madeAtOf(claim.address),
 });
 
@@ -305,14 +307,14 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     });
   }
 
-  /** The session may be that of another tab, with another address. So a borrower asks its own server when it can. */
+  /** The session may be that of another tab, with another address. So a borrower, or a tab with another token, asks its own server when it can. */
   #confirmOnceOnline(claim: PageClaim): void {
     let seen: string | undefined;
     this.front.subscribe(() => {
       const { connection, lastError, refused } = this.front.getSnapshot();
       // A confirmed address may have been dropped since. Its tab must not keep the lead then.
       const isOtherApp = lastError?.endsWith('(OtherApp)');
-      if (!claim.unconfirmed && !isOtherApp) return;
+      if (!claim.unconfirmed && !isOtherApp && !hasToken(claim.address)) return;
       const isOnline = connection === 'online';
       const before = seen;
       // A refusal may mean that the session has found another app at this address.

@@ -95,6 +95,12 @@ export class JoinedRoom implements RoomState {
     this.#setOpen(server.welcome !== undefined && this.denial === undefined);
   }
 
+  /** Empties the views. To be called while the room is not open. */
+  forget(): void {
+    for (const part of this.#parts.values()) part.forget();
+    this.#setOpen(false);
+  }
+
   /** Sends a front's signal to the server and to the other fronts. */
   signal(name: string, data: string, sender: Interest['front']): void {
     const { server, report } = this.#host;
@@ -140,8 +146,8 @@ export class JoinedRoom implements RoomState {
     this.denial = denial;
     this.#isJoined = this.isOpen = false;
     this.#delays.delete(0);
-    if (denial.errorName === 'NotAllowed') for (const part of this.#parts.values()) part.forget();
-    this.#setOpen(false);
+    if (denial.errorName === 'NotAllowed') this.forget();
+    else this.#setOpen(false);
   }
 
   #setOpen(isOpen: boolean): void {

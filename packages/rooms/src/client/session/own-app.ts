@@ -27,10 +27,11 @@ import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import type { Context } from './part.ts';
 import { KEPT_MS } from './recovery.ts';
+import type { RoomTable } from './room-table.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
-import { hasOtherToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
+import { hasOtherToken, hasToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
 const ANSWER_MS = 10_000;
@@ -41,6 +42,11 @@ export const OTHER_APP = {
   reason: 'earlier writes may be for another app, and are not sent: use a `name` for each app',
 } as const;
 
+const OTHER_DATA = {
+  errorName: 'OtherApp',
+  reason: 'the stored data was for another app: use a `name` for each app',
+} as const;
+
 type Asking = Pick<ServerLinkOptions, 'clock' | 'dial'>;
 
 export interface Claim extends Asking {
@@ -49,6 +55,8 @@ export interface Claim extends Asking {
   readonly isShared?: () => Promise<boolean>;
   /** Whether the storage's session is online. If the storage still has no app, its server is too old to name one. */
   readonly isWelcomed?: boolean;
+  /** The ids of the apps to which this address has led, so that its server is not asked again after each reconnect. */
+  readonly reachedApps?: Set<string | undefined>;
   /** Called if the address is known to lead to the storage's app. */
   readonly onConfirmed?: () => void;
 }
@@ -148,12 +156,22 @@ export async function claimStorage(
  */
 async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<string | undefined> {
   // An address without any token needs no further read.
-  if (!hasOtherToken({ parameters: [] }, claim.address)) return undefined;
+  if (!hasToken(claim.address)) return undefined;
   const app = await storage.transact('read', readApp);
-  if (!app.id || !hasOtherToken(app, claim.address)) return undefined;
+  if (!hasOtherToken(app, claim.address)) claim.reachedApps?.add(app.id);
+  else if (app.id && !claim.reachedApps?.has(app.id)) return askWithToken(storage, claim, app);
+  return undefined;
+}
+
+async function askWithToken(
+  storage: RoomStorage,
+  claim: Claim,
+  app: StoredApp,
+): Promise<string | undefined> {
   const isShared = await claim.isShared?.();
   if (!isShared && !app.isTokenStrict) return undefined;
   const id = await askForApp(claim);
+  claim.reachedApps?.add(id);
   if (id === app.id || (id ? !isShared : !app.isTokenStrict)) return undefined;
   await storage.transact('relaxed', async (transaction) =>
     transaction.put(APP, 0, { ...(await readApp(transaction)), isTokenStrict: true }),
@@ -200,7 +218,8 @@ export function askForApp({ clock, dial }: Asking): Promise<string | undefined> 
  * @param app - undefined if the server is too old to name its app
  */
 export async function admitApp(
-  { clock, outbox, cache, report }: Pick<Context, 'clock' | 'outbox' | 'cache' | 'report'>,
+  { clock, outbox, report }: Pick<Context, 'clock' | 'outbox' | 'report'>,
+  rooms: Pick<RoomTable, 'forget'>,
   storage: FencedStorage,
   app: AppIdentity | undefined,
   address: string | undefined,
@@ -253,9 +272,9 @@ export async function admitApp(
       })
       // A full storage must still send. These writes are reported as lost in any case.
       .catch(() => {});
+  if (isOlder) for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
+  if (isOlder || isByToken) for (const room of rooms.forget()) report(OTHER_DATA, room);
   if (isOlder) {
-    for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
-    for (const key of cache.spare) cache.drop(key);
     // Only the app's code knows whether what the other server has accepted belongs here.
     if (isBack) await outbox.reviveAccepted();
     await outbox.refusePending(OTHER_APP);

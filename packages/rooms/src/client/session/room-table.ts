@@ -80,6 +80,14 @@ export class RoomTable {
     server.send({ type: 'join', room: next.name });
   }
 
+  /** Drops all copies, also those that are shown. To be called while offline. Returns the rooms that are wanted. */
+  forget(): string[] {
+    const { cache } = this.#host;
+    for (const key of cache.spare) cache.drop(key);
+    for (const room of this.#rooms.values()) room.forget();
+    return [...this.#rooms.keys()];
+  }
+
   guesses(): Guess[] {
     return [...this.#rooms.values()].flatMap((room) => room.guesses());
   }

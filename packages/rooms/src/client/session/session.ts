@@ -103,7 +103,7 @@ export class RoomSession {
       guesses: () => this.#rooms.guesses(),
       admit: async ({ user, app, patterns }): Promise<void> => {
         await this.#admit(user, JSON.stringify(patterns));
-        await admitApp(context, this.#storage, app, options.address);
+        await admitApp(context, this.#rooms, this.#storage, app, options.address);
       },
       onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
       hasUnanswered: () => sender.hasUnanswered,

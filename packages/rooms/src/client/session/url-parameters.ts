@@ -50,6 +50,8 @@ export function changedNames(parameters: readonly string[], address: string): st
     .map(nameOf);
 }
 
+export const hasToken = (address: string): boolean => partsOf(address).some(isToken);
+
 /** Whether the address has another token than the one with which the storage's app was last reached. */
 export const hasOtherToken = (
   { parameters }: Pick<StoredApp, 'parameters'>,
