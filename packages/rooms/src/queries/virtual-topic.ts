@@ -11,8 +11,9 @@ import { wholeTable } from './selection.ts';
 import type { Selection } from './selection.ts';
 import type { PackedGroup } from './totals/tally.ts';
 
-/** Of the name as JSON in UTF-8. It has room for two bounds as large as a record usually may be, with their escapes. */
-export const NAME_BYTES_MAX = 1024 * 1024;
+/** Of the name as JSON in UTF-8. It has room for two bounds as large as a record may be, whose escapes can double them. */
+export const nameBytesMaxOf = ({ recordBytes }: { readonly recordBytes: number }): number =>
+  Math.max(1024 * 1024, 4 * recordBytes) + 16 * 1024;
 
 /** The answer to a count, or to a query with a limit, has a `Summary` under this key, which no row can have. */
 export const SUMMARY_KEY = '';

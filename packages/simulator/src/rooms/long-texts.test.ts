@@ -118,6 +118,18 @@ it('compares with huge bounds, and with several huge values', async () => {
   expect(page.errors).toEqual([]);
 });
 
+it('takes any value that fits into a record as a bound, and fails for a longer one', async () => {
+  const { world, server, page, room, list } = await start('', 0, { recordBytes: 700_000 });
+  const [a, b, c] = [...'abc'].map((end) => ' '.repeat(600_000) + end) as [string, string, string];
+  for (const url of [a, b, c])
+    await world.result(server.publish(links, { key: url.trim(), value: { url } }));
+  const tooLong = watched(query(room, links, { index, where: { url: { gt: a.repeat(3) } } }));
+  expect((await list({ start: { key: 'b', value: { url: b } } }))()).toBe('b,c');
+  expect((await list({ where: { url: { gt: a, lt: c } } }))()).toBe('b');
+  expect(tooLong().error?.message).toContain('too long for limits.recordBytes');
+  expect(page.dialedAtMs).toHaveLength(1);
+});
+
 it('many lists of huge texts cost little memory, also while they are read', async () => {
   const limits = {
     user: { memoryBytes: 500_000, scannedRowsPerSecond: 1e6 },

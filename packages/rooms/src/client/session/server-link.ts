@@ -3,6 +3,8 @@ import { messageOf } from '@odradek/client/client-errors';
 import { Lifecycle } from '@odradek/client/lifecycle';
 import type { Clock, Connection, Random } from '@odradek/ports';
 import { joined } from '@odradek/ports/joined';
+import { utf8Length } from '@odradek/protocol/utf8';
+import { nameBytesMaxOf } from '../../queries/virtual-topic.ts';
 import { FrameReader, frameHead } from '../../wire/frames.ts';
 import { HELLO_BYTES_MAX, PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { FromPage, FromServer, MessageOf, PublicUser } from '../../wire/messages.ts';
@@ -175,12 +177,12 @@ export class ServerLink {
   ): OpenRequest {
     const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;
-    // A server of 0.3.0 would end the connection at a longer name. It refuses the beginning of one as malformed.
-    const topic = request.topic.slice(
-      0,
-      this.welcome?.laterVersions ? undefined : EARLIER_NAME_LENGTH_MAX,
-    );
-    const reason = 'the query is too long for a server of 0.3.0';
+    const { laterVersions, limits } = this.welcome ?? {};
+    const fits =
+      laterVersions && utf8Length(JSON.stringify(request.topic)) <= nameBytesMaxOf(limits!);
+    // A server would end the connection at a name that does not fit. It refuses the beginning of one as malformed.
+    const topic = request.topic.slice(0, fits ? undefined : EARLIER_NAME_LENGTH_MAX);
+    const reason = `the query is too long for ${laterVersions ? 'limits.recordBytes' : 'a server of 0.3.0'}`;
     this.#requests.set(
       id,
       topic === request.topic

@@ -1,5 +1,4 @@
 /** Checks the shape of what a page has sent. Nothing else in the server trusts a page's types. */
-import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
 import { PATHS_LENGTH_MAX, PATHS_MAX } from '../../records/field-paths.ts';
 import { InvalidFrame } from '../../wire/frames.ts';
 import {
@@ -43,8 +42,9 @@ const anyText = text(Infinity);
 const position: Check = (value) =>
   isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);
 const receipt: Check = (value) => Array.isArray(value) && value.length === 3 && value.every(number);
+/** The limit of a frame bounds the name of a query. */
 const topicOrQuery: Check = (value) =>
-  name(value) || (text(NAME_BYTES_MAX)(value) && name((value as string).split('?', 1)[0]));
+  name(value) || (typeof value === 'string' && name(value.split('?', 1)[0]));
 const mayBeEarly: Check = (value) =>
   isObject(value) && (value.type === 'join' || value.type === 'follow');
 const paths: Check = (value) =>

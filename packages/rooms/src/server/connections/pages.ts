@@ -11,7 +11,7 @@ import { PageRooms } from './page-rooms.ts';
 import type { Services } from '../services.ts';
 import type { SavedPage } from './saved-page.ts';
 import { MESSAGE_BYTES_MAX } from './check-message.ts';
-import { NAME_BYTES_MAX } from '../../queries/virtual-topic.ts';
+import { nameBytesMaxOf } from '../../queries/virtual-topic.ts';
 import { Outputs } from './output.ts';
 
 /** A record that is somewhat too large gets a refusal, and does not end the connection. */
@@ -45,7 +45,8 @@ export class Pages implements PageList {
     this.ready = ready;
     this.alarms = new Alarms(services.clock);
     const bodyBytes = services.app.limits.recordBytes + BODY_TOLERANCE_BYTES;
-    this.frameLimits = { messageBytes: MESSAGE_BYTES_MAX + NAME_BYTES_MAX, bodyBytes };
+    const messageBytes = MESSAGE_BYTES_MAX + nameBytesMaxOf(services.app.limits);
+    this.frameLimits = { messageBytes, bodyBytes };
     this.welcomeEnd = welcomeEndOf(services);
     // The host decides what a failed start means.
     ready

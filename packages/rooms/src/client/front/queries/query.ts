@@ -1,12 +1,11 @@
 /** Live queries. Only a page that imports them downloads them. */
 import { subscribeOf } from '@odradek/ports';
-import { utf8Length } from '@odradek/protocol/utf8';
 import type { Filter, Indexes, Queryable, QueryOptions } from '../../../queries/api.ts';
 import type { Relations, WithOption } from '../../../queries/relations/api.ts';
 import { splitWith, type Planned } from '../../../queries/relations/option.ts';
 import { PAGE_LIMIT, checkedSelectionOf } from '../../../queries/selection.ts';
 import type { CheckedSelection, Selection } from '../../../queries/selection.ts';
-import { NAME_BYTES_MAX, nameOf } from '../../../queries/virtual-topic.ts';
+import { nameOf } from '../../../queries/virtual-topic.ts';
 import type { LiveStore, Loading, Room } from '../../api.ts';
 import { RoomError } from '../../errors.ts';
 import type { AnyTopic } from '../messages.ts';
@@ -136,11 +135,6 @@ export function storeOf<S extends SelectionStore<unknown, Loading>>(
     () => new Map<string, S>(),
   );
   if (!stores.has(name)) {
-    // `loadMore` adds digits.
-    if (utf8Length(JSON.stringify(name)) + 4 > NAME_BYTES_MAX)
-      throw new RangeError(
-        `a query of ${of.name}: its values may take ${NAME_BYTES_MAX} bytes together`,
-      );
     for (const [other, store] of stores) {
       if (stores.size < STORES_MAX) break;
       if (!store.held.readers.has(store)) stores.delete(other);
