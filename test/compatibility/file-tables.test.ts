@@ -36,3 +36,17 @@ it('uploads an orphan and reports a discarded file of a76587c2', async () => {
   expect(server.statuses.get(data.orphan.key)).toBe('ready');
   expect(ann.errors).toMatchObject([{ errorName: 'FileDiscarded' }]);
 });
+
+it('shows a withheld file of 77614a1b only when the server knows it again', async () => {
+  const data = await storedData<Tables & { file: RoomFile }>('file-withheld-77614a1b');
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', await storageOf(data));
+  ann.setOnline(false);
+  const shown = ann.show(data.file);
+  await server.pass(1);
+  expect(shown.snapshot.state).toBe('offline');
+  server.statuses.set(data.file.key, 'ready');
+  ann.setOnline(true);
+  await server.pass(1);
+  expect([shown.snapshot.state, server.counts.fetched]).toEqual(['ready', 0]);
+});

@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|last-key|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|last-key|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -13,7 +13,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { makeAnswerSource } from './answer-source/make.mjs';
 import { clientDataMakers } from './client-data/make.mjs';
-import { makeFileOrphans, makeFileReserve } from './device-files/make-tables.mjs';
+import { makeFileOrphans, makeFileReserve, makeWithheldFile } from './device-files/make-tables.mjs';
 import { makeDeviceFiles } from './device-files/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeHighTime } from './high-time/make.mjs';
@@ -598,6 +598,7 @@ const MAKERS = {
 
   'device-files': () => makeDeviceFiles(writeProgram),
   'file-orphans': () => makeFileOrphans(writeProgram),
+  'file-withheld': () => makeWithheldFile(writeProgram),
   'file-reserve': () => makeFileReserve(writeProgram),
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),

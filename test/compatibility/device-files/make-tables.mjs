@@ -50,3 +50,19 @@ export async function makeFileOrphans(writeProgram) {
   await server.pass(30);
   return { calls, discarded, orphan };
 }
+
+export async function makeWithheldFile(writeProgram) {
+  const { SmallStorage, TestServer, openDevice } = await import(
+    await writeProgram("export * from './test/rooms/devices/virtual-files.ts';")
+  );
+  const calls = [];
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', recorded(new SmallStorage(), calls));
+  const file = await ann.attach(10);
+  server.expect(file);
+  await server.pass(2);
+  server.statuses.delete(file.key);
+  ann.reconnect();
+  await server.pass(2);
+  return { calls, file };
+}
