@@ -37,9 +37,9 @@ it('a tab with a token sends the writes of a leader without one, and another ser
 });
 
 it('a tab that has opened offline closes its rooms if its token leads to another app than that of the leader', async () => {
-  await using context = await patientContext(browser);
   await using other = await startRoomsSite({});
   await using router = await serveSite(new Map());
+  await using context = await patientContext(browser);
   let isUp = true;
   router.server.on('upgrade', (request: IncomingMessage, ...rest: unknown[]) => {
     const { files } = request.url!.includes('token=other') ? other : site;

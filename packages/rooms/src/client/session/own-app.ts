@@ -42,11 +42,6 @@ export const OTHER_APP = {
   reason: 'earlier writes may be for another app, and are not sent: use a `name` for each app',
 } as const;
 
-const OTHER_DATA = {
-  errorName: 'OtherApp',
-  reason: 'the stored data was for another app: use a `name` for each app',
-} as const;
-
 type Asking = Pick<ServerLinkOptions, 'clock' | 'dial'>;
 
 export interface Claim extends Asking {
@@ -158,16 +153,8 @@ async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<strin
   // An address without any token needs no further read.
   if (!hasToken(claim.address)) return undefined;
   const app = await storage.transact('read', readApp);
-  if (!hasOtherToken(app, claim.address)) claim.reachedApps?.add(app.id);
-  else if (app.id && !claim.reachedApps?.has(app.id)) return askWithToken(storage, claim, app);
-  return undefined;
-}
-
-async function askWithToken(
-  storage: RoomStorage,
-  claim: Claim,
-  app: StoredApp,
-): Promise<string | undefined> {
+  if (!hasOtherToken(app, claim.address)) return void claim.reachedApps?.add(app.id);
+  if (!app.id || claim.reachedApps?.has(app.id)) return undefined;
   const isShared = await claim.isShared?.();
   if (!isShared && !app.isTokenStrict) return undefined;
   const id = await askForApp(claim);
@@ -272,9 +259,9 @@ export async function admitApp(
       })
       // A full storage must still send. These writes are reported as lost in any case.
       .catch(() => {});
-  if (isOlder) for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
-  if (isOlder || isByToken) for (const room of rooms.forget()) report(OTHER_DATA, room);
+  if (isOlder || isByToken) for (const room of rooms.forget()) report(OTHER_APP, room);
   if (isOlder) {
+    for (const { room } of outbox.lanes.values()) report(OTHER_APP, room);
     // Only the app's code knows whether what the other server has accepted belongs here.
     if (isBack) await outbox.reviveAccepted();
     await outbox.refusePending(OTHER_APP);

@@ -177,12 +177,13 @@ export class ServerLink {
   ): OpenRequest {
     const early = claimEarly(this.#early, request);
     const id = early?.id ?? ++this.#lastId;
-    const { laterVersions, limits } = this.welcome ?? {};
+    const { welcome } = this;
     const fits =
-      laterVersions && utf8Length(JSON.stringify(request.topic)) <= nameBytesMaxOf(limits!);
+      welcome?.laterVersions &&
+      utf8Length(JSON.stringify(request.topic)) <= nameBytesMaxOf(welcome.limits);
     // A server would end the connection at a name that does not fit. It refuses the beginning of one as malformed.
-    const topic = request.topic.slice(0, fits ? undefined : EARLIER_NAME_LENGTH_MAX);
-    const reason = `the query is too long for ${laterVersions ? 'limits.recordBytes' : 'a server of 0.3.0'}`;
+    const topic = fits ? request.topic : request.topic.slice(0, EARLIER_NAME_LENGTH_MAX);
+    const reason = `the query is too long for ${welcome?.laterVersions ? 'limits.recordBytes' : 'a server of 0.3.0'}`;
     this.#requests.set(
       id,
       topic === request.topic
