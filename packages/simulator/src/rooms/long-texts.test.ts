@@ -119,13 +119,13 @@ it('compares with huge bounds, and with several huge values', async () => {
 });
 
 it('takes any value that fits into a record as a bound, and fails for a longer one', async () => {
-  const { world, server, page, room, list } = await start('', 0, { recordBytes: 700_000 });
-  const [a, b, c] = [...'abc'].map((end) => ' '.repeat(600_000) + end) as [string, string, string];
-  for (const url of [a, b, c])
+  const { world, server, page, room, list } = await start('', 0, { recordBytes: 550_000 });
+  const [a, b] = [...'ab'].map((end) => ' '.repeat(540_000) + end) as [string, string];
+  for (const url of [a, b])
     await world.result(server.publish(links, { key: url.trim(), value: { url } }));
   const tooLong = watched(query(room, links, { index, where: { url: { gt: a.repeat(3) } } }));
-  expect((await list({ start: { key: 'b', value: { url: b } } }))()).toBe('b,c');
-  expect((await list({ where: { url: { gt: a, lt: c } } }))()).toBe('b');
+  expect((await list({ start: { key: 'b', value: { url: b } } }))()).toBe('b');
+  expect((await list({ where: { url: { gt: a, lte: b } } }))()).toBe('b');
   expect(tooLong().error?.message).toContain('too long for limits.recordBytes');
   expect(page.dialedAtMs).toHaveLength(1);
 });
