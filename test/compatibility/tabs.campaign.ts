@@ -1,6 +1,7 @@
 /**
  * Opens pages of the commit e8f260b7 and of this checkout in tabs of one browser. They must agree on who leads, in each
- * election. The test builds that commit, so only a campaign runs it: `npm run campaign -- --only upgrades`.
+ * election. The rooms are led by the present version whenever it answers. The test builds that commit, so only a campaign
+ * runs it: `npm run campaign -- --only upgrades`.
  */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
@@ -60,6 +61,11 @@ const SOURCE = `${SOURCES.bus}
     },
   });`;
 const all = (leads: boolean) => ({ rooms: leads, sender: leads, job: leads, broker: leads });
+/** What a tab leads while both tabs answer. */
+const beside = (version: string, leads: boolean) => ({
+  ...all(leads),
+  rooms: version === 'present',
+});
 
 let site: RoomsSite;
 beforeAll(async () => {
@@ -95,10 +101,10 @@ it.each([
   await call(second, 'write', 'one');
   await until(async () => (await call<number>(first, 'questions')) >= QUESTIONS);
   expect([await call(first, 'leads'), await call(second, 'leads')]).toEqual([
-    all(true),
-    all(false),
+    beside(one, true),
+    beside(other, false),
   ]);
-  expect(await call(second, 'steals')).toBe(0);
+  expect(await call(second, 'steals')).toBe(other === 'present' ? 1 : 0);
 
   const devtools = await browser.tabs.newCDPSession(first);
   await devtools.send('Page.setWebLifecycleState', { state: 'frozen' });
@@ -106,8 +112,8 @@ it.each([
   await leads(second).toEqual(all(true));
   await devtools.send('Page.setWebLifecycleState', { state: 'active' });
   await call(first, 'write', 'three');
-  await leads(first).toEqual(all(false));
-  await leads(second).toEqual(all(true));
+  await leads(first).toEqual(beside(one, false));
+  await leads(second).toEqual(beside(other, true));
 
   await second.close();
   await call(first, 'write', 'four');
