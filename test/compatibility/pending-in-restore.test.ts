@@ -1,8 +1,11 @@
 /** A page of 2050c415 does not say what its user had seen. Its positions tell the server whether a restore has undone that. */
+import { createHash } from 'node:crypto';
+import { Producer } from '@odradek/client';
 import type { RefusedWrite } from '@odradek/rooms/client';
-import { watched } from '@odradek/simulator/testing/rooms';
+import { startClient, watched } from '@odradek/simulator/testing/rooms';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { whileStopped } from '../../packages/simulator/src/testing/backups.ts';
+import { dropMessages } from '../../packages/simulator/src/testing/client-page.ts';
 import {
   SECRET,
   SECRETS,
@@ -72,6 +75,30 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
     expect([await outcome(), bob.page.errors]).toEqual([[false, ['Superseded']], []]);
   });
 
+  it.each([0, SETTLING_MS])(
+    'is refused by another server than the one that has repaired the copy %i ms ago',
+    async (waitMs) => {
+      const { run, world, bob, rows, restore, outcome } = await startHidden(false);
+      await run(bob.room.update(tasks, 'a', { title: SECRET }));
+      await restore();
+      bob.page.onConnection = (connection) => dropMessages(connection, ['write', 'pong']);
+      bob.page.setOffline(false);
+      await world.until(() => rows().rows.get('a')?.value.isPrivate === undefined);
+      await world.wait(waitMs);
+      bob.page.onConnection = () => {};
+      await whileStopped(world, async () => {});
+      await bob.comeBack(SETTLING_MS);
+      expect(await outcome()).toEqual([false, ['Superseded']]);
+
+      // The restore does not count against what the page writes on the repaired copy.
+      bob.page.setOffline(true);
+      await run(bob.room.update(tasks, 'a', { title: 'seen in public' }));
+      await whileStopped(world, async () => {});
+      await bob.comeBack();
+      expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, ['Superseded']]);
+    },
+  );
+
   it('is refused behind many others, also if the connection is cut between them', async () => {
     const { run, world, bob, restore, outcome } = await startHidden();
     for (let n = 0; n < 200; n++) await run(bob.room.update(tasks, 'a', { title: SECRET + n }));
@@ -84,6 +111,19 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
     await run(bob.front.flush());
     expect((await outcome())[0]).toBe(false);
   });
+});
+
+it('the stored row of an undone lane refuses the pending write of an earlier page', async () => {
+  const { run, world, bob, outcome } = await startHidden();
+  const { writer } = bob.page.sent.find((it) => it.type === 'hello')!;
+  const digestOf = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24);
+  const key = `\u0000undone lanes|${digestOf(`bob|${writer}`)}${digestOf('tasks|team/1')}`;
+  const row = { key: Buffer.from(key), value: Buffer.from('{"topic":"tasks","partition":0}') };
+  const { cluster } = startClient(world.environment, 'program', 'program');
+  await run(new Producer(cluster).send('odradek.rooms.app.state', row));
+  await run(bob.room.update(tasks, 'a', { title: SECRET }));
+  await bob.comeBack();
+  expect(await outcome()).toEqual([false, ['Superseded']]);
 });
 
 it('an earlier page stores a pending write that needs no row', async () => {

@@ -205,6 +205,20 @@ function withoutChanges(connection: Connection): void {
   };
 }
 
+/** The server does not get the page's messages of these types. */
+export function dropMessages(connection: Connection, types: readonly FromPage['type'][]): void {
+  const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+  const send = connection.send.bind(connection);
+  connection.send = (chunks) => {
+    const sent: Uint8Array[] = [];
+    for (const chunk of chunks) frames.add(chunk, false);
+    for (let frame; (frame = frames.next());)
+      if (!types.includes((frame.message as FromPage).type))
+        sent.push(frameHead(frame.message as never, frame.body.length), frame.body);
+    return sent.length === 0 || send(sent);
+  };
+}
+
 export function hideFields(connection: Connection, fields: readonly string[]): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const start = connection.start.bind(connection);

@@ -19,28 +19,27 @@ import { isPositionUndone } from '../log/undone-states.ts';
 import { AwaitsLostWrite, type Write } from '../log/writes/write.ts';
 import { hasViews, topicIn } from '../readers/queries/query-names.ts';
 import type { Services } from '../services.ts';
+import type { Page } from './page.ts';
+import { UndoneLanes, type Lane } from './undone-lanes.ts';
 
 /** A page with further writes sends the next one within this time. */
 const QUIET_MS = 5000;
 /** A page asks about its first unused copy after a second, and about each further one within another. */
 const NEXT_CHECK_MS = 2500;
 const CHECKS_MS_MAX = 60_000;
+const PING_PAUSE_MS = 1000;
 /** A page holds back a room's writes when an eighth of its limits is unanswered. These may fall into two periods of counting. */
 const BUSY_SHARE = 1 / 16;
 const POSITIONS_MAX = 2000;
 const REFUSALS_MAX = 1000;
-const WRITERS_MAX = 10_000;
 
-type Lane = Pick<SentWrite, 'room' | 'topic'>;
 type Member = SentWrite & Pick<Write, 'isUndone'> & { readonly bytes: number };
 
 interface NamedPosition extends Lane {
   readonly position: Position;
   readonly proofCount: number;
+  judging?: Promise<void> | undefined;
 }
-
-/** The backlogs that have met a restore, by writer. If a connection ends early, the next one names repaired copies. */
-const undoneByServer = /*@__PURE__*/ new WeakMap<Services, Map<string, Backlog>>();
 
 const nameOf = ({ room, topic }: Lane): string => `${topic}|${room}`;
 
@@ -51,6 +50,7 @@ const contentOf = (write: SentWrite): string => {
 };
 
 export class Backlog {
+  readonly #page: Page;
   readonly #services: Services;
   readonly #writer: string;
   readonly #startMs: number;
@@ -63,27 +63,35 @@ export class Backlog {
   #unansweredBytes = 0;
   /** The positions that have yet to be compared with the log. */
   #unjudged: Map<string, NamedPosition> | undefined;
-  #undoneLanes: Set<string> | undefined;
+  #undoneLanes: UndoneLanes | undefined;
+  /** While rows say that lanes are undone, the server waits for the end of the backlog, and then for the answer to a ping. */
+  #awaited: 'nothing' | 'end' | 'pong' | 'closed' = 'nothing';
   /** The contents of refused writes. If one comes again, the app has called `resend()`. */
   #refused: Set<string> | undefined;
 
   /** `writer` is a result of `writerKeyOf`. */
-  constructor(services: Services, writer: string) {
+  constructor(page: Page, writer: string) {
+    const { services } = page;
+    this.#page = page;
     this.#services = services;
     this.#writer = writer;
     this.#startMs = services.clock.monotonicMs();
     this.#lastCheckMs = this.#startMs;
     this.#endMs = this.#startMs + QUIET_MS;
-    const undone = undoneByServer.get(services);
-    const earlier = undone?.get(writer);
-    undone?.delete(writer);
-    if (earlier === undefined || earlier.#isOver) return;
-    for (const lane of earlier.#undoneLanes!) this.#noteUndone(lane);
+    this.#undoneLanes = UndoneLanes.inherited(services, writer);
+    this.#awaitEnd();
   }
 
-  /** Whether a suspension of the page would forget a restore. */
+  /** Whether a suspension of the page would leave its lanes undone for the next connection. */
   get isBusy(): boolean {
-    return this.#undoneLanes !== undefined && !this.#isOver;
+    return this.#undoneLanes?.areStored ?? false;
+  }
+
+  /** All that the page has sent before this has arrived. Mere silence does not show that, because a connection can be dead. */
+  onPong(): void {
+    if (this.#awaited !== 'pong' || !this.#isDone) return;
+    // After a failure, the next ping leads here again.
+    this.#undoneLanes!.deleteRows().catch(() => {});
   }
 
   /** The page asks about an unused copy. If that differs, it follows it next. */
@@ -94,22 +102,23 @@ export class Backlog {
     this.#endMs = Math.max(this.#endMs, nowMs + QUIET_MS);
   }
 
-  /** For a copy that the page is about to repair or drop. */
-  notePosition(message: MessageOf<FromPage, 'follow' | 'check'>): void {
+  /** For a copy that the page is about to repair or drop. It must not get its answer before the result resolves. */
+  notePosition(message: MessageOf<FromPage, 'follow' | 'check'>): Promise<void> | undefined {
     const { app, logs } = this.#services;
     const { room, after: position } = message;
-    if (this.#isOver || position === undefined || problemOfRoom(room) !== undefined) return;
+    if (this.#isOver || position === undefined || problemOfRoom(room) !== undefined)
+      return undefined;
     const topic = topicIn(message.topic);
-    if (!app.topics.has(topic) || !hasViews(app, room, topic)) return;
+    if (!app.topics.has(topic) || !hasViews(app, room, topic)) return undefined;
     const key = `${nameOf({ room, topic })}|${position.offset}@${position.timestampMs}`;
     this.#unjudged ??= new Map();
-    if (this.#unjudged.has(key) || this.#unjudged.size >= POSITIONS_MAX) return;
-    const { proofCount } = logs.of(topic, room).partition;
-    this.#unjudged.set(key, { room, topic, position, proofCount });
+    if (!this.#unjudged.has(key) && this.#unjudged.size < POSITIONS_MAX) {
+      const { proofCount } = logs.of(topic, room).partition;
+      this.#unjudged.set(key, { room, topic, position, proofCount });
+    }
     // A later release connects for earlier tabs only rarely, so its positions are judged when one of these writes.
     const isOfEarlierRelease = !message.lists && !('awayMs' in message);
-    // After a failure, the position stays for the next write.
-    if (isOfEarlierRelease) this.#judge(key).catch(() => {});
+    return isOfEarlierRelease ? this.#judge(key) : undefined;
   }
 
   /** Takes each write as it arrives. */
@@ -152,14 +161,16 @@ export class Backlog {
     const name = nameOf(lane);
     for (const [key, named] of this.#unjudged ?? [])
       if (nameOf(named) === name) await this.#judge(key);
-    if (this.#undoneLanes?.has(name)) return true;
+    const isUndone = await this.#usedLanes().has(lane);
+    this.#awaitEnd();
+    if (isUndone) return true;
     if (clock.monotonicMs() - this.#lastCheckMs >= NEXT_CHECK_MS) return false;
     if ((await restoredMsOf(logs.of(lane.topic, lane.room).partition)) === 0) return false;
     throw new AwaitsLostWrite({ isBrief: true });
   }
 
   close(): void {
-    if (!this.#isOver || this.#unanswered?.size) this.#endMs = Infinity;
+    this.#awaited = 'closed';
     this.#unanswered = undefined;
     this.#unjudged = undefined;
     this.#refused = undefined;
@@ -169,20 +180,46 @@ export class Backlog {
     return this.#services.clock.monotonicMs() > this.#endMs;
   }
 
-  async #judge(key: string): Promise<void> {
+  get #isDone(): boolean {
+    return this.#isOver && !this.#unanswered?.size;
+  }
+
+  /** After a failure, the position stays for the next write. */
+  #judge(key: string): Promise<void> | undefined {
     const named = this.#unjudged?.get(key);
-    if (named === undefined) return;
+    if (named === undefined) return undefined;
+    named.judging ??= this.#compare(key, named).finally(() => (named.judging = undefined));
+    return named.judging;
+  }
+
+  async #compare(key: string, named: NamedPosition): Promise<void> {
     const { partition } = this.#services.logs.of(named.topic, named.room);
     if (await isPositionUndone(partition, named.position, named.proofCount))
-      this.#noteUndone(nameOf(named));
+      await this.#usedLanes().add(named);
+    this.#awaitEnd();
     this.#unjudged?.delete(key);
   }
 
-  #noteUndone(lane: string): void {
-    const lanes = (this.#undoneLanes ??= new Set());
-    if (lanes.size < POSITIONS_MAX) lanes.add(lane);
-    const undone = undoneByServer.get(this.#services) ?? new Map<string, Backlog>();
-    undoneByServer.set(this.#services, undone.set(this.#writer, this));
-    if (undone.size > WRITERS_MAX) undone.delete(undone.keys().next().value!);
+  #usedLanes(): UndoneLanes {
+    return (this.#undoneLanes ??= new UndoneLanes(this.#services, this.#writer));
+  }
+
+  #awaitEnd(): void {
+    // It rejects only when the connection closes.
+    if (this.isBusy && this.#awaited === 'nothing') this.#pingWhenDone().catch(() => {});
+  }
+
+  async #pingWhenDone(): Promise<void> {
+    const { changes, output } = this.#page;
+    const isClosed = (): boolean => this.#awaited === 'closed';
+    this.#awaited = 'end';
+    while (this.isBusy) {
+      await changes.pause(PING_PAUSE_MS);
+      if (isClosed()) return;
+      if (!this.isBusy || !this.#isDone || output.isBlocked) continue;
+      this.#awaited = 'pong';
+      output.send({ type: 'ping' });
+    }
+    this.#awaited = 'nothing';
   }
 }

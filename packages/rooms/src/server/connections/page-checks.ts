@@ -80,7 +80,7 @@ export class PageChecks {
       if (check.type !== 'review') {
         const answer = await this.#answer(check, mayRead);
         const isDropped = answer.type === 'checked' && answer.verdict === 'deleted';
-        if (check.type === 'check' && isDropped) this.#backlog?.notePosition(check);
+        if (check.type === 'check' && isDropped) await this.#backlog?.notePosition(check);
         output.send(answer);
       } else if (this.#isReviewing || output.isBlocked) fail('an earlier answer is on its way');
       else {

@@ -352,7 +352,7 @@ export class PageConnection implements ConnectionHandler, LoginHost, Page, Sleep
       return this.rooms.onToken?.();
     }
     if (message.type === 'ping') return this.output.send({ type: 'pong' });
-    if (message.type === 'pong') return;
+    if (message.type === 'pong') return this.rooms.onPong();
     if (message.type === 'copies')
       return this.services.files?.notices.subscribe(this, message.tags);
     const wasShown = this.rooms.presence?.isShown;

@@ -29,6 +29,8 @@ const QUERIES_PER_ROOM_MAX = 1000;
 export class PageReads implements ReadOwner {
   readonly #page: Page;
   readonly #requests = new SmallMap<number, Request>();
+  /** The messages that `beginAfter` holds back, by their ids. */
+  #held: Map<number, MessageOf<FromPage, 'follow'>> | undefined;
   #hiddenNotice: HiddenNotice | undefined;
 
   constructor(page: Page) {
@@ -40,7 +42,7 @@ export class PageReads implements ReadOwner {
   }
 
   get isBusy(): boolean {
-    return this.#hiddenNotice?.isDue ?? false;
+    return !!this.#held?.size || (this.#hiddenNotice?.isDue ?? false);
   }
 
   begin(
@@ -96,6 +98,31 @@ export class PageReads implements ReadOwner {
     });
   }
 
+  /** As `begin`, when `ready` has resolved. */
+  beginAfter(
+    ready: Promise<void>,
+    message: MessageOf<FromPage, 'follow'>,
+    membership: Membership | undefined,
+  ): void {
+    const { id, room } = message;
+    const { account, changes } = this.#page;
+    const bytes = COSTS.request + 2 * message.topic.length;
+    this.cancel(id);
+    const held = (this.#held ??= new Map()).set(id, message);
+    const isWanted = (): boolean =>
+      held.get(id) === message && !changes.isClosed && membership?.state !== 'left';
+    account.heldBytes += bytes;
+    void ready
+      .finally(() => (account.heldBytes -= bytes))
+      .then(() => isWanted() && this.begin(message, membership))
+      .catch(() => {
+        const request = { id, room, topic: topicIn(message.topic) };
+        const reason = 'the server cannot check the copy now';
+        if (isWanted()) failRequest(this.#page, request, 'Unavailable', reason);
+      })
+      .finally(() => held.get(id) === message && held.delete(id));
+  }
+
   /** Throws if the log has changed since the request was saved, or its store is being built. */
   resume(saved: SavedRequest, membership: Membership): void {
     if (saved.type === 'erasures') return this.#watchErasures(saved, membership, true);
@@ -126,6 +153,7 @@ export class PageReads implements ReadOwner {
   }
 
   cancel(id: number): void {
+    this.#held?.delete(id);
     this.#requests.get(id)?.end();
   }
 

@@ -30,6 +30,7 @@ type Always =
   | 'writes'
   | 'hasTooManyWrites'
   | 'handle'
+  | 'onPong'
   | 'recheck'
   | 'doubtViews'
   | 'describe'
@@ -80,7 +81,7 @@ export class PageRooms implements MembershipOwner {
     this.#page = page;
     this.#writer = writer;
     this.#reads = new PageReads(page);
-    if (hasAnyView(page.services.app)) this.#backlog = new Backlog(page.services, writer.key);
+    if (hasAnyView(page.services.app)) this.#backlog = new Backlog(page, writer.key);
   }
 
   /** A page without waiting writes may always send one, so that it never depends on the user's other pages. */
@@ -97,9 +98,11 @@ export class PageRooms implements MembershipOwner {
         return membership === undefined ? this.#join(message.room) : membership.tellAgain();
       case 'leave':
         return membership && this.#leave(membership);
-      case 'follow':
-        this.#backlog?.notePosition(message);
-        return this.#reads.begin(message, membership);
+      case 'follow': {
+        const noted = this.#backlog?.notePosition(message);
+        if (noted === undefined) return this.#reads.begin(message, membership);
+        return this.#reads.beginAfter(noted, message, membership);
+      }
       case 'older':
       case 'count':
         return this.#reads.begin(message, membership);
@@ -126,6 +129,11 @@ export class PageRooms implements MembershipOwner {
       case 'signal':
         return this.#usedPresence().signal(message, membership);
     }
+  }
+
+  onPong(): void {
+    // The page's writes may wait for an answer.
+    if (!this.#checks?.isBusy) this.#backlog?.onPong();
   }
 
   /** Asks the rules again, for one room or all. */
@@ -179,6 +187,7 @@ export class PageRooms implements MembershipOwner {
 
   /** `isOld` tells whether the rules have to be asked again. Throws if the logs have changed. */
   resume({ rooms, isHidden }: SavedPage, isOld: boolean): void {
+    this.#backlog?.close();
     this.#backlog = undefined;
     if (isHidden) this.#usedPresence().setHidden(true);
     for (const room of rooms) {

@@ -117,6 +117,10 @@ export class Entrance implements ServedRooms, Routing, RouteUser {
     this.routes.passNewToken();
   }
 
+  onPong(): void {
+    this.routes.passPong();
+  }
+
   onBeat(): void {
     this.routes.closeIdle();
   }

@@ -39,6 +39,8 @@ export class Route implements LineUser, FrameObserver {
   readonly #user: RouteUser;
   #line: LocalLine | RemoteLine | undefined;
   #bye: Bye | undefined;
+  /** Whether the owner waits for the page's answer to a ping of its own. */
+  #hasPinged = false;
   #timer: TimerHandle | undefined;
   #trouble: { readonly firstMs: number; lastMs: number; failures: number } | undefined;
 
@@ -80,6 +82,13 @@ export class Route implements LineUser, FrameObserver {
     if (this.isOpen && this.#line instanceof RemoteLine) this.#line.passNewToken();
   }
 
+  passPong(): void {
+    if (!this.#hasPinged) return;
+    this.#hasPinged = false;
+    if (this.#line instanceof RemoteLine) this.#line.send({ type: 'pong' });
+    else this.localRooms?.onPong();
+  }
+
   onFrames(frames: Uint8Array): void {
     try {
       passFrames(frames, this, this.page.output);
@@ -104,6 +113,9 @@ export class Route implements LineUser, FrameObserver {
       case 'bye':
         this.#bye = message;
         return false;
+      case 'ping':
+        this.#hasPinged = true;
+        return true;
       case 'renew':
         // The entrance asks for the same token in time.
         return false;
@@ -138,6 +150,7 @@ export class Route implements LineUser, FrameObserver {
     this.#line?.close();
     this.#line = this.#bye = undefined;
     this.isOpen = false;
+    this.#hasPinged = false;
   }
 
   #connect(): void {

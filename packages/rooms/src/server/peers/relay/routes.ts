@@ -67,6 +67,10 @@ export class Routes {
     for (const route of this.#routes) route.passNewToken();
   }
 
+  passPong(): void {
+    for (const route of this.#routes) route.passPong();
+  }
+
   /** A route that has had writes stays, because only their owner would notice that the log has lost them. */
   closeIdle(): void {
     const oldestMs = this.#user.page.services.clock.monotonicMs() - IDLE_MS;
