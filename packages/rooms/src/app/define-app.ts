@@ -1,5 +1,6 @@
 /** Checks an app's definition at the start, so that a misspelt name does not refuse every write later. */
 import { checkNames, checkOptions } from '@odradek/ports/options';
+import { splitName } from '../queries/tables.ts';
 import { ACTOR_TOPICS } from '../records/actors.ts';
 import { problemOfRoom } from '../records/keys.ts';
 import { match } from '../records/patterns.ts';
@@ -90,6 +91,9 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     actors,
     mutations,
     mutatedTopics: new Set(Array.from(mutations.values(), ({ topic }) => topic.name)),
+    writtenTopics: new Set(
+      patterns.flatMap(({ rules }) => Array.from(rules.write.keys(), (it) => splitName(it)[0])),
+    ),
     authenticate,
     origins,
     environment: environment || undefined,

@@ -381,6 +381,8 @@ export interface App {
   /** Those of all patterns by name, and the names of their topics. */
   readonly mutations?: ReadonlyMap<string, Mutation>;
   readonly mutatedTopics?: ReadonlySet<string>;
+  /** The names of the topics that have a rule in `write`, or whose tables have one. */
+  readonly writtenTopics?: ReadonlySet<string>;
   readonly authenticate: AppOptions<User, Topics, string>['authenticate'];
   readonly origins: readonly string[];
   readonly environment?: string | undefined;

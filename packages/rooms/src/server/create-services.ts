@@ -1,6 +1,7 @@
 /** Creates what the pages and the streams of a room server share. */
 import { slipsOfIndexes } from '../app/check-indexes.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
+import { splitName } from '../queries/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
 import type { RecheckOptions, RoomServerOptions } from './api.ts';
 import { StoreWaits } from './log/store-waits.ts';
@@ -62,6 +63,11 @@ export function createServices(
   for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
     logger.warn(message, fields);
   const viewed = new Set(Object.values(app.viewed ?? {}).flat());
+  const ofPages = new Set([
+    ...(app.writtenTopics ?? []),
+    ...(app.mutatedTopics ?? []),
+    ...Array.from(viewed, (name) => splitName(name)[0]),
+  ]);
   readViewedSchemas(app);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
@@ -88,6 +94,8 @@ export function createServices(
     ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
     isShared: isSharing,
+    needsLandmarks: (name) =>
+      app.topics.has(name) && (app.writtenTopics === undefined || ofPages.has(name)),
     tablesOf: (name) =>
       (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
         (table) => ({ ...table, isViewed: viewed.has(table.name) }),

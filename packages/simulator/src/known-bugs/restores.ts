@@ -33,8 +33,25 @@ const BUGS: readonly RoomEdit[] = [
     what: 'the pending writes of a page of 0.3.0 are stored although it had seen lost records',
     seed: 11,
     file: `${ROOMS}/server/connections/backlog.ts`,
-    find: 'if (this.#undoneLanes?.has(name)) return true;',
-    replace: 'if (!PLANTED && this.#undoneLanes?.has(name)) return true;',
+    find: 'if (isUndone) return true;',
+    replace: 'if (!PLANTED && isUndone) return true;',
+  },
+  {
+    name: 'restores.landmarkIgnored',
+    what: 'a pending write lands on older rows after compaction has removed the records that tell of a restore',
+    seed: 1,
+    file: `${ROOMS}/server/log/undone-states.ts`,
+    find: 'if (await partition.landmarks?.isLater(offset, boundMs)) return true;',
+    replace: 'if (!PLANTED && (await partition.landmarks?.isLater(offset, boundMs))) return true;',
+  },
+  {
+    name: 'restores.gapTakenForWrite',
+    what: 'a lost write is not resent after compaction has removed the record in its place',
+    seed: 1,
+    file: `${ROOMS}/server/log/landmarks.ts`,
+    find: 'if (landmark === undefined || landmark[1] <= secondOf(acceptedMs)) return false;',
+    replace:
+      'if (PLANTED || landmark === undefined || landmark[1] <= secondOf(acceptedMs)) return false;',
   },
 ];
 

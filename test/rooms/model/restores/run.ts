@@ -7,8 +7,15 @@
  *
  * It needs no test runner, so it can be bundled with planted bugs.
  */
+import { Admin } from '@odradek/client';
 import type { Room, RoomWrite } from '@odradek/rooms/client';
-import { SeededRandom, backUp, startBoard } from '@odradek/simulator/testing/rooms';
+import {
+  SeededRandom,
+  backUp,
+  startBoard,
+  startClient,
+  whileStopped,
+} from '@odradek/simulator/testing/rooms';
 import type { EarlierClient } from '../releases/device.ts';
 import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.ts';
 import { User, type Reading } from './user.ts';
@@ -21,6 +28,8 @@ const RESTORE_MS = 2000;
 const PATIENCE_MS = 70_000;
 /** By then a page that is online has the present rows, and an earlier one has sent its backlog. */
 const RETURN_MS = 10_000;
+const COMPACTION_MS = 3000;
+const WEEK_MS = 7 * 86_400_000;
 
 type Writing = (room: Room, key: string, text: string) => Promise<RoomWrite>;
 
@@ -46,6 +55,7 @@ const WEIGHTS = {
 /** All that `counts` can have. */
 export const ENTRIES: readonly string[] = [
   ...Object.keys(WEIGHTS),
+  'compaction',
   ...['rows', 'query', 'follow', 'earlier'].flatMap((reading) => [
     `secret of ${reading} stored`,
     `secret of ${reading} refused`,
@@ -69,7 +79,8 @@ interface Made {
 /** Rejects with the list of the operations if a promise is broken. */
 export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promise<void> {
   const random = new SeededRandom(seed, 'restores');
-  const world = await startBoard(app, { seed });
+  const compactions = new SeededRandom(seed, 'compactions');
+  const world = await startBoard(app, { seed, settings: { 'log.cleaner.backoff.ms': '1000' } });
   const onServer = () => world.servers[0]!.server!.room(ROOM);
   const count = (entry: string): void => void (counts[entry] = (counts[entry] ?? 0) + 1);
   const names = Object.entries(WEIGHTS).flatMap(([name, weight]) =>
@@ -120,6 +131,23 @@ export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promi
     if (outdated.has(user)) outdated.set(user, isOnline ? world.scheduler.nowMs : Infinity);
   }
 
+  /** Leaves gaps in place of the lost records, and a store that has never seen what was there. */
+  async function refillAndCompact(): Promise<void> {
+    const { cluster } = startClient(world.environment, 'admin', world.newName('admin'));
+    const configure = (configs: Record<string, string>) =>
+      world.result(new Admin(cluster).alterConfig({ topic: tasks.name }, configs));
+    await configure({ 'min.compaction.lag.ms': '0', 'segment.ms': '1000' });
+    for (const updates of [STEPS, KEYS.length, 1]) {
+      for (let n = 0; n < updates; n++)
+        await world.result(onServer().update(tasks, KEYS[n % KEYS.length]!, { touched: true }));
+      await world.wait(COMPACTION_MS);
+    }
+    await configure({ 'min.compaction.lag.ms': String(WEEK_MS) });
+    cluster.close();
+    await whileStopped(world, async () => world.servers[0]!.store.lose());
+    count('compaction');
+  }
+
   async function restoreBackup(): Promise<string> {
     for (const it of made) it.mayBeRefused = true;
     for (const user of users) {
@@ -128,9 +156,11 @@ export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promi
     }
     await world.wait(RESTORE_MS);
     await restore();
+    const isCompacted = compactions.happens(0.4);
+    if (isCompacted) await refillAndCompact();
     const returning = users.filter(() => random.happens(0.5));
     for (const user of returning) setOnline(user, true);
-    return `back: ${returning.map(({ reading }) => reading).join()}`;
+    return `${isCompacted ? 'compacted, ' : ''}back: ${returning.map(({ reading }) => reading).join()}`;
   }
 
   async function perform(name: keyof typeof WEIGHTS, step: number): Promise<string> {

@@ -16,6 +16,8 @@ import { BrokenInvariantError } from '../invariants.ts';
 import { Changes, retryPauseMs, type MaybePromise } from '../waiting.ts';
 import type { RoomBudgets } from './budgets.ts';
 import type { HighTime } from './high-time.ts';
+import { LandmarkWatch } from './landmark-watch.ts';
+import type { Landmarks } from './landmarks.ts';
 import { LogEnd } from './log-end.ts';
 import { LogFollower, type FollowParts, type FollowerOptions } from './log-follower.ts';
 import { LogRecord } from './log-record.ts';
@@ -57,6 +59,10 @@ export class FollowedPartition {
   /** Notified when records have been applied, and when the state changes. */
   readonly changes: Changes;
   readonly router: RecordRouter;
+  /** Undefined unless the topic has rows that pages may write, or that have a view. */
+  readonly landmarks: Landmarks | undefined;
+  /** When the server has last begun to follow the log, as it has to after any restore. */
+  attachedMs: number;
   /** Called after each batch of a room server that was read from the log. */
   onServersBatch: () => void = () => {};
   /** Counts how often the server has begun to read the log again. */
@@ -75,6 +81,7 @@ export class FollowedPartition {
   readonly #check: StoreCheck;
   readonly #keeper: StoreKeeper;
   readonly #follower: LogFollower;
+  readonly #watch: LandmarkWatch | undefined;
   #lastError: unknown;
   /** Resolves `started`. */
   #onStarted!: () => void;
@@ -82,7 +89,7 @@ export class FollowedPartition {
   readonly started: Promise<void> = new Promise((resolve) => (this.#onStarted = resolve));
 
   constructor(options: FollowOptions) {
-    const { client, store, budgets } = options;
+    const { client, store, budgets, landmarks, warnings } = options;
     const { clock } = client.cluster.host;
     this.#options = options;
     this.client = client;
@@ -95,6 +102,11 @@ export class FollowedPartition {
     this.#reader = new RecordReader(client, this, budgets, () => this.router.roomCount);
     this.#end = new LogEnd(client, this.changes);
     this.#check = new StoreCheck(options);
+    this.landmarks = landmarks;
+    this.attachedMs = clock.wallTimeMs();
+    this.#watch =
+      landmarks &&
+      new LandmarkWatch({ landmarks, place: client, clock, changes: this.changes, warnings });
     const parts: FollowParts = {
       life: this.#life,
       position: this.#position,
@@ -103,6 +115,8 @@ export class FollowedPartition {
       router: this.router,
       changes: this.changes,
       format: this,
+      watch: this.#watch,
+      onAttached: () => this.#noteAttached(),
       onRestart: () => this.#restart(),
       onServersBatch: () => this.onServersBatch(),
       onSlow: this.#onStarted,
@@ -408,6 +422,7 @@ export class FollowedPartition {
         this.changes.pause(retryPauseMs(cluster.host.random, failures, RETRY_MS_MAX)),
       reportFailure: (error, failures) => {
         this.#lastError = error;
+        this.#noteAttached();
         if (error instanceof BrokenInvariantError) this.doubt(error);
         if (failures < FAILURES_BEFORE_WARNING || this.changes.isClosed) return;
         const message = 'a topic with rooms cannot be read';
@@ -416,8 +431,14 @@ export class FollowedPartition {
     };
   }
 
+  #noteAttached(): void {
+    this.attachedMs = this.client.cluster.host.clock.wallTimeMs();
+    this.#watch?.onAttached();
+  }
+
   #restart(): void {
     this.restarts++;
+    this.#noteAttached();
     this.#position.logStart = 0;
     this.#reader.forget();
     this.#options.onGap();

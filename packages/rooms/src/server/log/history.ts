@@ -67,7 +67,7 @@ export const noteErasure = (logs: RoomLogs, topic: string, author: string): Prom
 async function isLost(
   partition: FollowedPartition,
   { room, writer }: Claim,
-  [sequence, offset]: Receipt,
+  [sequence, offset, acceptedMs]: Receipt,
 ): Promise<boolean> {
   const isInLog = offset < partition.nextOffset;
   const found = await partition.ask((store) => store.writes.find(room, writer, sequence));
@@ -76,5 +76,8 @@ async function isLost(
   if (offset < partition.logStart) return false;
   if (partition.knowsWriteAt(offset)) return true;
   // The store was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
-  return (await partition.readAll([offset])).some(({ mark }) => mark !== 'gap');
+  if ((await partition.readAll([offset])).some(({ mark }) => mark !== 'gap')) return true;
+  return (
+    (await partition.landmarks?.isOtherThan({ writer, sequence }, offset, acceptedMs)) ?? false
+  );
 }

@@ -8,6 +8,7 @@ import type { Counters } from '../monitoring/counters.ts';
 import type { Changes } from '../waiting.ts';
 import { SMALL_BATCH_RECORDS, weightAfter } from '../work-budget.ts';
 import type { HeldBatch } from './direct-port.ts';
+import type { LandmarkWatch } from './landmark-watch.ts';
 import type { BatchHeader, FetchedData } from './log-port.ts';
 import { LogRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
@@ -52,6 +53,9 @@ export interface FollowParts {
   readonly router: RecordRouter;
   readonly changes: Changes;
   readonly format: TopicFormat;
+  readonly watch: LandmarkWatch | undefined;
+  /** The connection to the leader has changed, so the log may be another one. */
+  onAttached(): void;
   /** The server is about to skip records, or to read them again. */
   onRestart(): void;
   onServersBatch(): void;
@@ -95,7 +99,8 @@ export class LogFollower {
     let mayGoOn = await this.#fetch();
     if (mayGoOn) life.send({ type: 'fetch.succeeded' });
     while (mayGoOn && life.isSound && !changes.isClosed) {
-      if (this.#clock.monotonicMs() > untilMs || !this.#options.client.isStillConnected) return;
+      if (!this.#options.client.isStillConnected) return this.#parts.onAttached();
+      if (this.#clock.monotonicMs() > untilMs) return;
       mayGoOn = await this.#fetch();
     }
   }
@@ -123,6 +128,7 @@ export class LogFollower {
     this.#wasAtEnd = nextOffset >= end;
     const lacksIndexes = this.#wasAtEnd && !life.hasCaughtUp && !store.catchUpIndexes();
     if (this.#wasAtEnd) {
+      this.#parts.watch?.onEnd();
       reader.remember(applied.records, bytes + applied.unpackedBytes);
       if (!life.hasCaughtUp && !lacksIndexes) life.send({ type: 'end.reached' });
     }
@@ -187,6 +193,8 @@ export class LogFollower {
       const from = position.checkpoint.nextOffset;
       const { records, nextOffset } = fetched.read(cluster.host, topic, partition, from);
       const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
+      if (nextOffset > from)
+        this.#parts.watch?.onBatch(batch, position.checkpoint, life.hasCaughtUp);
       let count = 0;
       for (const each of records) {
         if (inStep >= RECORDS_PER_STEP && !(isOfServer && life.hasCaughtUp)) {
@@ -221,6 +229,7 @@ export class LogFollower {
     if (logStart > position.logStart) this.#setLogStart(logStart);
     const startMs = this.#clock.monotonicMs();
     this.#options.counters.noteTime(startMs);
+    this.#parts.watch?.onBatch(batch, position.checkpoint, true);
     for (const record of records) this.#route(new LogRecord(record, format));
     if (format.hasRows && records.length > SMALL_BATCH_RECORDS) {
       const { handler } = this.#options.client;
@@ -236,6 +245,7 @@ export class LogFollower {
     const { position, reader, router } = this.#parts;
     assert(record.offset >= position.checkpoint.nextOffset, 'a record is applied once');
     if (record.mark === 'deleted' || record.mark === 'erased') reader.forget();
+    this.#parts.watch?.onRecord(record);
     return router.route(record);
   }
 

@@ -9,6 +9,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { HighTime } from './high-time.ts';
+import { Landmarks } from './landmarks.ts';
 import { isStateReplaced, noteLineage, type Lineage } from './lineage.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
@@ -39,6 +40,8 @@ export type RoomLogsOptions = Pick<
     readonly hasQuotas?: boolean;
     /** Set in an app with files. All its topics then have an index of files, also those of other versions. */
     readonly unusedFileMs?: number | undefined;
+    /** Whether pages may write to this topic of rows, or see it under a view. */
+    readonly needsLandmarks: (topic: string) => boolean;
     /** The topic and its tables, as far as the app has them. */
     readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
@@ -351,8 +354,13 @@ export class RoomLogs {
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
+      const { serverWriter, needsLandmarks } = this.#options;
       const partition = new FollowedPartition({
         ...options,
+        landmarks:
+          hasRows && needsLandmarks(name)
+            ? new Landmarks({ state: () => this.state, serverWriter }, client)
+            : undefined,
         highTime: this.highTime,
         topicId: id,
         firstId,

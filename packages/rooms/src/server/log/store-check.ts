@@ -3,6 +3,7 @@ import { BrokerError } from '@odradek/client';
 import { ErrorCode } from '@odradek/protocol/core';
 import type { PartitionStore } from '../../store/partition-store.ts';
 import { NOTHING_READ, isInLog, type Checkpoint } from './checkpoint.ts';
+import { secondOf, type Landmarks } from './landmarks.ts';
 import type { PartitionClient } from './partition-client.ts';
 
 /** A broker that has just started may not know a topic yet. */
@@ -16,6 +17,7 @@ export interface CheckOptions {
   readonly hasRows: boolean;
   /** How long the topic keeps the records that delete rows. */
   readonly tombstonesMs: number;
+  readonly landmarks?: Landmarks | undefined;
 }
 
 export class StoreCheck {
@@ -49,6 +51,7 @@ export class StoreCheck {
     const furthest = inherited.nextOffset > checkpoint.nextOffset ? inherited : checkpoint;
     const cause = await this.whyNotInLog(furthest, topicId);
     if (cause !== undefined || checkpoint.wallTimeMs === NOTHING_READ.wallTimeMs) return cause;
+    if (!isCurrent && (await this.#isBehindLandmark(checkpoint))) return LOST_RECORDS;
     if (this.mayMissDeletions(checkpoint)) return 'it may have missed deleted rows';
     const awayMs = client.cluster.host.clock.wallTimeMs() - checkpoint.wallTimeMs;
     if (hasRows && !isCurrent && awayMs > tombstonesMs) {
@@ -62,6 +65,15 @@ export class StoreCheck {
     if (checkpoint.nextOffset === 0) return undefined;
     if (checkpoint.topicId !== topicId) return 'the topic was created again';
     return (await isInLog(this.#options.client, checkpoint)) ? undefined : LOST_RECORDS;
+  }
+
+  /** Whether a restore has lost the store's last record. The log cannot tell if compaction has removed the one in its place. */
+  async #isBehindLandmark({ nextOffset, wallTimeMs, highMs = 0 }: Checkpoint): Promise<boolean> {
+    const { client, landmarks } = this.#options;
+    const [, second = 0] = (await landmarks?.at(nextOffset - 1)) ?? [];
+    // A landmark from a wrong clock must not reject each new store.
+    if (second > secondOf(client.cluster.host.clock.wallTimeMs())) return false;
+    return second > secondOf(Math.max(wallTimeMs, highMs));
   }
 
   noteTopic(): void {

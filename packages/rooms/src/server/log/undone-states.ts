@@ -1,14 +1,12 @@
 /** Finds out whether a restore has undone what a page had seen. Compaction and retention must not pass for that. */
 import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
 import type { FollowedPartition } from './followed-partition.ts';
+import { PROGRAM_AHEAD_MS, SERVER_AHEAD_MS } from './landmark-watch.ts';
 import type { LogRecord } from './log-record.ts';
 import { restoredMsOf } from './restore-time.ts';
 
 /** A time bound is the start of a second, and no restore is done within one. */
 const SECOND_MS = 1000;
-/** As far as Kafka lets the clock of a program be ahead by default. */
-const PROGRAM_AHEAD_MS = 3_600_000;
-const SERVER_AHEAD_MS = 10_000;
 
 /** What a page has said, with the `proofCount` of that moment. */
 export interface Claimed {
@@ -28,7 +26,7 @@ async function recordAt(
 
 /**
  * Whether the log has lost any record up to this offset. It then ends earlier, or has later records in their place.
- * If compaction may have removed those, any restore since then counts.
+ * If compaction may have removed those, a landmark tells. In case that is missing, any noted restore since then counts.
  */
 export async function isUndoneUpTo(
   { partition, proofCount, boundMs }: Claimed,
@@ -44,6 +42,7 @@ export async function isUndoneUpTo(
     if (record.timestampMs >= boundMs + (isOfServer ? SECOND_MS : PROGRAM_AHEAD_MS)) return true;
     if (isOfServer) break;
   }
+  if (await partition.landmarks?.isLater(offset, boundMs)) return true;
   return hasGap && (await restoredMsOf(partition)) > boundMs;
 }
 

@@ -1,0 +1,154 @@
+/**
+ * Chooses the records of a partition that get a landmark (landmarks.ts), and stores these. Nothing tells a server of a restore, so it
+ * takes each record that may be the first after one: the first since it has attached to the log, and any that follows a long pause.
+ */
+import type { Clock } from '@odradek/ports';
+import { SHARED_PRODUCER_ID } from '@odradek/protocol';
+import type { RareWarnings } from '../rare-warnings.ts';
+import type { Changes } from '../waiting.ts';
+import type { Checkpoint } from './checkpoint.ts';
+import { hashOfWrite, rowKeyOf, secondOf, type Landmark, type Landmarks } from './landmarks.ts';
+import type { BatchHeader, Place } from './log-port.ts';
+import { isOfPage, type LogRecord } from './log-record.ts';
+
+/** As far as Kafka lets the clock of a program be ahead by default. */
+export const PROGRAM_AHEAD_MS = 3_600_000;
+export const SERVER_AHEAD_MS = 10_000;
+/** If no server has watched the log being refilled, a restore shows as a pause since the backup's last record. */
+const PAUSE_MS = 600_000;
+/** Among older records, compaction leaves pauses that never were. */
+const AGE_MS_MAX = 7 * 86_400_000;
+const WAITING_MAX = 100_000;
+const RETRY_MS = 2000;
+
+interface Candidate {
+  readonly landmark: Landmark;
+  /** Set if it is needed only in case its second is later, or earlier, than that of the landmark in front. */
+  readonly onlyIf?: 'later' | 'earlier';
+}
+
+export interface WatchParts {
+  readonly landmarks: Landmarks;
+  readonly place: Place;
+  readonly clock: Clock;
+  readonly changes: Changes;
+  readonly warnings: RareWarnings;
+}
+
+export class LandmarkWatch {
+  readonly #parts: WatchParts;
+  /** Whose first batch is yet to come. The time of a program's batch proves less, so a server's counts after it. */
+  #awaited: 'anybody' | 'server' | 'nobody' = 'anybody';
+  /** The latest time of the batches that were read. */
+  #latestMs = 0;
+  /** When the server has last seen the end of the log. */
+  #endSeenMs = -Infinity;
+  /** The second of the last batch that was behind an earlier one. */
+  #slowSecond: number | undefined;
+  /** Not empty while they are being stored. */
+  readonly #waiting: Candidate[] = [];
+
+  constructor(parts: WatchParts) {
+    this.#parts = parts;
+  }
+
+  /** The log may have been replaced. */
+  onAttached(): void {
+    this.#awaited = 'anybody';
+    this.#latestMs = 0;
+  }
+
+  onEnd(): void {
+    this.#endSeenMs = this.#parts.clock.wallTimeMs();
+  }
+
+  onRecord(record: LogRecord): void {
+    const { offset, timestampMs, writer, sequence } = record;
+    if (record.acceptedMs === timestampMs || record.group?.hasMore) return;
+    const isAcceptedWrite = record.author !== null && record.mark !== 'refused';
+    if (!isAcceptedWrite || writer === undefined || !isOfPage(writer)) return;
+    if (this.#parts.clock.wallTimeMs() - timestampMs > AGE_MS_MAX) return;
+    this.#push({ landmark: [offset, secondOf(timestampMs), hashOfWrite({ writer, sequence })] });
+  }
+
+  /** Comes before the batch's records. The server had come up to `before`. */
+  onBatch(batch: BatchHeader, before: Checkpoint, hasCaughtUp: boolean): void {
+    const nowMs = this.#parts.clock.wallTimeMs();
+    const { baseOffset, maxTimestampMs } = batch;
+    const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
+    const timeMs = Math.min(maxTimestampMs, nowMs);
+    const lastMs = Math.max(this.#latestMs, before.lastBatch?.maxTimestampMs ?? 0);
+    this.#latestMs = Math.max(this.#latestMs, timeMs);
+    const isFirst =
+      hasCaughtUp && (this.#awaited === 'anybody' || (this.#awaited === 'server' && isOfServer));
+    const isRecent = hasCaughtUp || nowMs - timeMs <= AGE_MS_MAX;
+    const second = secondOf(maxTimestampMs);
+    if (isFirst || (isRecent && timeMs - lastMs >= PAUSE_MS)) {
+      this.#slowSecond = undefined;
+      if (hasCaughtUp) this.#awaited = isOfServer ? 'nobody' : 'server';
+      if (isOfServer) this.#push({ landmark: [baseOffset, second] });
+      else this.#push({ landmark: [baseOffset, this.#earliestSecond(timeMs)], onlyIf: 'later' });
+    } else if (isOfServer && isRecent && second < secondOf(before.highMs ?? 0)) {
+      // A clock is behind another one, or was set back. The landmark in front would make this batch's writes look lost.
+      if (second !== this.#slowSecond)
+        this.#push({ landmark: [baseOffset, second], onlyIf: 'earlier' });
+      this.#slowSecond = second;
+    }
+  }
+
+  /** For a batch of a program, which can give it any time. */
+  #earliestSecond(timeMs: number): number {
+    const watchedMs = Math.min(timeMs, this.#endSeenMs) - SERVER_AHEAD_MS;
+    return secondOf(Math.max(watchedMs, timeMs - PROGRAM_AHEAD_MS));
+  }
+
+  #push(candidate: Candidate): void {
+    if (this.#waiting.length >= WAITING_MAX) return this.#warn('too many of them wait');
+    // It rejects only when the server leaves the partition.
+    if (this.#waiting.push(candidate) === 1) this.#storeAll().catch(() => {});
+  }
+
+  async #storeAll(): Promise<void> {
+    const { changes } = this.#parts;
+    while (this.#waiting.length > 0)
+      try {
+        this.#waiting.splice(0, await this.#storeRow());
+      } catch (error) {
+        if (changes.isClosed) return;
+        this.#warn(error);
+        await changes.pause(RETRY_MS);
+      }
+  }
+
+  /** Resolves with the number of candidates that it has dealt with. */
+  async #storeRow(): Promise<number> {
+    const { landmarks } = this.#parts;
+    const key = rowKeyOf(this.#waiting[0]!.landmark[0]);
+    const added: Landmark[] = [];
+    let count = 0;
+    for (const candidate of this.#waiting) {
+      const [offset] = candidate.landmark;
+      const last = added.at(-1);
+      if (rowKeyOf(offset) !== key || (last !== undefined && offset < last[0])) break;
+      if (isNeeded(candidate, last ?? (await landmarks.at(offset)))) added.push(candidate.landmark);
+      count++;
+    }
+    if (added.length > 0) await landmarks.add(added);
+    return count;
+  }
+
+  #warn(error: unknown): void {
+    const { warnings, place } = this.#parts;
+    const message =
+      'landmarks cannot be stored in the state topic: after compaction, a restore of this topic may go unnoticed';
+    warnings.warn(message, { topic: place.topic, partition: place.partition, error });
+  }
+}
+
+function isNeeded({ landmark, onlyIf }: Candidate, known: Landmark | undefined): boolean {
+  const [offset, second, resent] = landmark;
+  if (known === undefined) return onlyIf !== 'earlier';
+  if (resent !== undefined) return known[0] !== offset || known[2] !== resent;
+  if (onlyIf === undefined) return second !== known[1];
+  return onlyIf === 'later' ? second > known[1] : second < known[1];
+}
