@@ -9,6 +9,7 @@ import { backUp } from '../testing/backups.ts';
 import { ClientPage, hideFields } from '../testing/client-page.ts';
 
 const RETURN_MS = 5000;
+const DANGLING = 'stores the key of an event that its room lacks';
 
 const book = topic<string>('book', { keep: 'latest', partitions: 1 });
 const comments = table<string>(book, 'comments', { events: true });
@@ -73,7 +74,7 @@ async function start(hasView: boolean) {
       .sort(([one], [other]) => one.localeCompare(other));
   const [ann, bob] = [await open('ann'), await open('bob')];
   await accepted(ann.room.mutate(say, 'hello'));
-  const restoreLog = await backUp(world, { isNoted: true });
+  const restoreLog = await backUp(world);
   // Nobody resends these, so the later writes get other offsets.
   for (let n = 0; n < 9; n++) await run(onServer().publish(book, { key: 'x', value: `${n}` }));
   async function restore(): Promise<void> {
@@ -91,7 +92,7 @@ async function start(hasView: boolean) {
     ann.page.onConnection = () => {};
     return (await entriesOf(comments))[length]![0];
   }
-  return { run, onServer, sayUnanswered, ann, bob, accepted, entriesOf, restore, handled };
+  return { world, run, onServer, sayUnanswered, ann, bob, accepted, entriesOf, restore, handled };
 }
 
 describe.each([false, true])('with a view: %s', (hasView) => {
@@ -154,11 +155,18 @@ describe.each([false, true])('with a view: %s', (hasView) => {
         expect([ann.refusals(), bob.refusals()]).toEqual([refusals, []]);
       });
 
+      it('are reported if the reference is stored before the event is back', async () => {
+        const { world, bob } = await startNaming(cite);
+        await bob.comeBack();
+        expect(JSON.stringify(world.trace.lastLines('s1'))).toContain(DANGLING);
+      });
+
       it('leave a reference to the event that has come back', async () => {
-        const { run, onServer, ann, bob, entriesOf } = await startNaming(cite);
+        const { world, run, onServer, ann, bob, entriesOf } = await startNaming(cite);
         for (const user of [ann, bob]) await user.comeBack();
         const cited = await run(onServer().get(book, 'cited'));
         expect((await entriesOf(comments)).at(-1)).toEqual([cited?.value, 'insult']);
+        expect(JSON.stringify(world.trace.lastLines('s1'))).not.toContain(DANGLING);
       });
     },
   );

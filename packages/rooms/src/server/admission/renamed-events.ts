@@ -11,6 +11,7 @@ import {
   EVENT_KEY,
   EVENT_KEYS_END,
   keyInTable,
+  numberInEventKey,
   splitName,
   storedKeyOf,
 } from '../../queries/tables.ts';
@@ -18,14 +19,22 @@ import type { RoomStore } from '../../store/state/room-store.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { restoredMsOf } from '../log/restore-time.ts';
 import { EVENT_KEY_LENGTH, deletedEventKeyOf, endingOf } from '../log/event-endings.ts';
+import { SERVER_AHEAD_MS } from '../log/landmark-watch.ts';
+import { isUndoneUpTo } from '../log/undone-states.ts';
 import type { Refused } from '../log/writes/write.ts';
+import type { WrittenRow } from './basis.ts';
+import { boundOfCall } from './seen-basis.ts';
+import type { SentWrite } from './validate-form.ts';
 
 /** As many rows as a call may change. */
 const NAMED_KEYS_MAX = 1000;
 /** An event that has come back is looked for among so many of its table's latest. */
 const SEARCHED_KEYS_MAX = 10_000;
-/** For so long after a restore, a pending call may name a lost event. */
+/** For so long after a noted restore, even a new call may name a lost event. */
 const PENDING_MS = 7 * 86_400_000;
+
+/** Twice the longest pause of a page between two attempts to connect. */
+const RETURN_MS = 60_000;
 
 const EVENT_DELETED: Refused = {
   errorName: 'Superseded',
@@ -41,6 +50,8 @@ interface CallPlace {
 export interface RenamedCall extends Call {
   /** The stored keys of the events that its arguments had named by other keys. */
   readonly renamed?: ReadonlySet<string>;
+  /** The keys in its arguments whose events have not come back, if a restore has lost them. */
+  readonly missing?: readonly string[];
 }
 
 /** For a repeated call that has appended these events, by their stored keys. */
@@ -65,7 +76,7 @@ export async function whyEventsGone(
 export async function withPresentKeys(
   { app, partition, room }: CallPlace,
   call: Call,
-  isLost: boolean,
+  write: SentWrite,
   onSearch: (keys: number) => void,
 ): Promise<RenamedCall> {
   const named = eventKeysIn(call.value);
@@ -77,10 +88,10 @@ export async function withPresentKeys(
     named.filter(({ key }) => tables.every((it) => !rows.get(room, storedKeyOf(it, key), true))),
   );
   if (tables.length === 0 || unknown.length === 0) return call;
-  const nowMs = partition.client.cluster.host.clock.wallTimeMs();
-  if (!isLost && nowMs - (await restoredMsOf(partition)) > PENDING_MS) return call;
+  if (!(await mayPredateRestore(partition, write))) return call;
   const value = Uint8Array.from(call.value!);
   const renamed = new Set<string>();
+  const missing = new Set(unknown.map(({ key }) => key));
   for (const table of tables) {
     const present = await partition.ask((store) => latestKeysIn(store, room, table));
     onSearch(present.size);
@@ -89,9 +100,45 @@ export async function withPresentKeys(
       if (key === undefined) continue;
       value.set(utf8Encode(key), at);
       renamed.add(storedKeyOf(table, key));
+      missing.delete(former);
     }
   }
-  return { ...call, value, renamed };
+  return { ...call, value, renamed, missing: [...missing] };
+}
+
+/** It only spares a search, so any doubt counts. */
+async function mayPredateRestore(partition: FollowedPartition, write: SentWrite): Promise<boolean> {
+  const boundMs = boundOfCall(write) ?? -Infinity;
+  if (write.acceptedMs !== undefined || boundMs < partition.attachedMs + SERVER_AHEAD_MS)
+    return true;
+  const nowMs = partition.client.cluster.host.clock.wallTimeMs();
+  return nowMs - (await restoredMsOf(partition)) <= PENDING_MS;
+}
+
+/**
+ * The missing keys that a call stores although a restore has probably lost their events. Such an event cannot take its former key
+ * from here when it returns: nothing proves that it had that key, so two pages could put an event anywhere in the order.
+ */
+export async function danglingKeysIn(
+  partition: FollowedPartition,
+  { missing = [] }: RenamedCall,
+  write: SentWrite,
+  rows: readonly Pick<WrittenRow, 'key' | 'value'>[],
+): Promise<string[]> {
+  if (missing.length === 0) return [];
+  const boundMs = write.acceptedMs ?? boundOfCall(write);
+  const attachedForMs = partition.client.cluster.host.clock.wallTimeMs() - partition.attachedMs;
+  // The key of a new call is rather one of another room or topic.
+  if (boundMs === undefined && !write.isRepeated && attachedForMs > RETURN_MS) return [];
+  const stored = rows.flatMap(({ key, value }) =>
+    value === null ? [] : [...eventKeysIn(utf8Encode(key)), ...eventKeysIn(value)],
+  );
+  const storedKeys = new Set(stored.map(({ key }) => key));
+  const keys = missing.filter((key) => storedKeys.has(key));
+  // A key begins with the end that the log had when it was made.
+  const offset = Math.max(...keys.map(numberInEventKey));
+  if (keys.length === 0 || boundMs === undefined || offset >= partition.nextOffset) return keys;
+  return (await isUndoneUpTo({ partition, proofCount: Infinity, boundMs }, offset)) ? keys : [];
 }
 
 /** By their endings. */

@@ -48,6 +48,13 @@ export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
   }
 }
 
+/** The time bound of what the tab of a call had shown. Without a view, the call's `origin` has nothing else (wire/seen.ts). */
+export function boundOfCall(call: SentWrite): number | undefined {
+  if (typeof call.origin !== 'string') return undefined;
+  const digits = /^\[(\d{1,15})]$/.exec(call.origin)?.[1];
+  return digits === undefined ? seenBy(call)?.[1] : Number(digits);
+}
+
 export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence> {
   const { partition, write, writer, rows, keys, isGuarded } = needs;
   const [offset, boundMs, named, read] = seen;

@@ -5,7 +5,7 @@ import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
 import { splitName, storedKeyOf } from '../../../queries/tables.ts';
-import { PROOF_HEADER } from '../../../records/keys.ts';
+import { PROOF_HEADER, RESTORED_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { failureOf, guardedRun, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
@@ -35,7 +35,12 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
-import { whyEventsGone, withPresentKeys, type RenamedCall } from '../renamed-events.ts';
+import {
+  danglingKeysIn,
+  whyEventsGone,
+  withPresentKeys,
+  type RenamedCall,
+} from '../renamed-events.ts';
 import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -47,6 +52,8 @@ const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the argument
 
 /** Takes the place of a proof in the record of a call, so that a page which has missed the answer is told again. */
 export const PUBLISHED_LOST = 'published-lost';
+
+const TOLD_KEYS_MAX = 10;
 
 const QUOTING_ROWS = ['SchemaMismatch', 'InvalidRecord', 'RecordTooLarge'];
 
@@ -213,21 +220,37 @@ export class CallRunner {
     if (full !== undefined && changed.some(({ value }) => value !== null)) return full;
     const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
+    if (call.missing?.length) await this.#tellDangling(calling, call, changed);
     // Only a page sends a call again.
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
+    // A resent write is known by this header (log/landmark-watch.ts), which rows have already.
+    if (acceptedMs && rows.length === 0)
+      proof.push(textHeader(RESTORED_HEADER, String(acceptedMs)));
     return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result), proof) };
   }
 
-  #withPresentKeys(
-    { room, allowance, acceptedMs }: Calling,
-    read: ReadRows,
-  ): MaybePromise<RenamedCall> {
+  #withPresentKeys({ room, write }: Calling, read: ReadRows): MaybePromise<RenamedCall> {
     // Only a page keeps a call beyond a restore.
-    if (allowance === undefined) return this.#call;
+    if (write === undefined) return this.#call;
     const place = { app: this.#services.app, partition: this.#partition, room };
     const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
-    return withPresentKeys(place, this.#call, acceptedMs !== undefined, onSearch);
+    return withPresentKeys(place, this.#call, write, onSearch);
+  }
+
+  async #tellDangling(
+    { room, author, write }: Calling,
+    call: RenamedCall,
+    rows: readonly ChangedRow[],
+  ): Promise<void> {
+    const keys = await danglingKeysIn(this.#partition, call, write!, rows);
+    if (keys.length === 0) return;
+    const { name } = this.mutation;
+    this.#services.warnings.warn(
+      'a mutation stores the key of an event that its room lacks, as after a restore: if the event returns with a new key, that ends with the same 9 characters',
+      { mutation: name, room, user: author, keys: keys.slice(0, TOLD_KEYS_MAX) },
+      name,
+    );
   }
 
   #authorizeFiles(
