@@ -39,7 +39,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'restores.landmarkIgnored',
     what: 'a pending write lands on older rows after compaction has removed the records that tell of a restore',
-    seed: 1,
+    seed: 10,
     file: `${ROOMS}/server/log/undone-states.ts`,
     find: 'if (await partition.landmarks?.isLater(offset, boundMs)) return true;',
     replace: 'if (!PLANTED && (await partition.landmarks?.isLater(offset, boundMs))) return true;',
@@ -47,7 +47,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'restores.gapTakenForWrite',
     what: 'a lost write is not resent after compaction has removed the record in its place',
-    seed: 1,
+    seed: 6,
     file: `${ROOMS}/server/log/landmarks.ts`,
     find: 'if (landmark === undefined || landmark[1] <= secondOf(acceptedMs)) return false;',
     replace:
