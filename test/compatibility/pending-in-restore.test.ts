@@ -62,18 +62,21 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
     await accepted(bob.room.update(tasks, 'a', { title: 'seen in public' }));
   });
 
-  it('is refused if the page does not show the rows any more', async () => {
-    const { run, world, bob, rows, restore, refill, outcome } = await startHidden();
-    await run(bob.room.update(tasks, 'a', { title: SECRET }));
-    rows.stop();
-    await world.wait(SETTLING_MS);
-    await restore();
-    await refill();
-    bob.page.crash();
-    await bob.page.lead();
-    await bob.comeBack(SETTLING_MS);
-    expect([await outcome(), bob.page.errors]).toEqual([[false, ['Superseded']], []]);
-  });
+  it.each([true, false])(
+    'is refused if the page does not show the rows any more (noted: %s)',
+    async (isNoted) => {
+      const { run, world, bob, rows, restore, refill, outcome } = await startHidden(isNoted);
+      await run(bob.room.update(tasks, 'a', { title: SECRET }));
+      rows.stop();
+      await world.wait(SETTLING_MS);
+      await restore();
+      await refill();
+      bob.page.crash();
+      await bob.page.lead();
+      await bob.comeBack(SETTLING_MS);
+      expect([await outcome(), bob.page.errors]).toEqual([[false, ['Superseded']], []]);
+    },
+  );
 
   it.each([0, SETTLING_MS])(
     'is refused by another server than the one that has repaired the copy %i ms ago',

@@ -63,6 +63,8 @@ export class Backlog {
   #unansweredBytes = 0;
   /** The positions that have yet to be compared with the log. */
   #unjudged: Map<string, NamedPosition> | undefined;
+  /** The lanes in which the page has named a position. */
+  #namedLanes: Set<string> | undefined;
   #undoneLanes: UndoneLanes | undefined;
   /** While rows say that lanes are undone, the server waits for the end of the backlog, and then for the answer to a ping. */
   #awaited: 'nothing' | 'end' | 'pong' | 'closed' = 'nothing';
@@ -111,6 +113,8 @@ export class Backlog {
     const topic = topicIn(message.topic);
     if (!app.topics.has(topic) || !hasViews(app, room, topic)) return undefined;
     const key = `${nameOf({ room, topic })}|${position.offset}@${position.timestampMs}`;
+    const namedLanes = (this.#namedLanes ??= new Set());
+    if (namedLanes.size < POSITIONS_MAX) namedLanes.add(nameOf({ room, topic }));
     this.#unjudged ??= new Map();
     if (!this.#unjudged.has(key) && this.#unjudged.size < POSITIONS_MAX) {
       const { proofCount } = logs.of(topic, room).partition;
@@ -156,7 +160,7 @@ export class Backlog {
   }
 
   /** Whether the page had seen what the lane has lost. Fails with `AwaitsLostWrite` while it may have yet to name that. */
-  async hasSeenLostRecords(lane: Lane): Promise<boolean> {
+  async hasSeenLostRecords(lane: Lane & Pick<SentWrite, 'isRepeated'>): Promise<boolean> {
     const { clock, logs } = this.#services;
     const name = nameOf(lane);
     for (const [key, named] of this.#unjudged ?? [])
@@ -165,7 +169,10 @@ export class Backlog {
     this.#awaitEnd();
     if (isUndone) return true;
     if (clock.monotonicMs() - this.#lastCheckMs >= NEXT_CHECK_MS) return false;
-    if ((await restoredMsOf(logs.of(lane.topic, lane.room).partition)) === 0) return false;
+    // Not every restore is noted, so a write from before this connection waits for a first position in any case.
+    const lacksPosition = lane.isRepeated && !this.#namedLanes?.has(name);
+    const { partition } = logs.of(lane.topic, lane.room);
+    if (!lacksPosition && (await restoredMsOf(partition)) === 0) return false;
     throw new AwaitsLostWrite({ isBrief: true });
   }
 
@@ -173,6 +180,7 @@ export class Backlog {
     this.#awaited = 'closed';
     this.#unanswered = undefined;
     this.#unjudged = undefined;
+    this.#namedLanes = undefined;
     this.#refused = undefined;
   }
 
