@@ -269,3 +269,28 @@ it('continues a handler after a crash without any visitor', async () => {
   await object.wait(WATCHDOG_MS);
   expect(handle).toHaveBeenCalledOnce();
 });
+
+it.each([
+  ['only server code', {}, 4],
+  ['pages', { tasks: yes }, 6],
+])('writes few rows for a lone row of a topic that %s may write', async (_, write, rows) => {
+  const tasks = topic<string, string>('tasks', { keep: 'latest' });
+  const rooms = { ':name': { read: yes, write } };
+  const authenticate = () => ({ id: 'ann' });
+  const object = await VirtualObject.start({
+    app: defineApp({ topics: [tasks], authenticate, rooms }),
+  });
+  async function rowsFor(work: () => Promise<unknown>): Promise<number> {
+    const before = rowsOf(object);
+    await object.result(work());
+    await sleep(object);
+    return rowsOf(object) - before;
+  }
+  const room = () => object.server.rooms.room('a');
+  const publish = () => room().publish(tasks, { key: 'a', value: 'text' });
+  // The first waking is a full one, and the second has the first record since a full stop.
+  await rowsFor(publish);
+  await rowsFor(publish);
+  expect(await rowsFor(publish)).toBe(rows);
+  expect(await rowsFor(() => room().read(tasks))).toBe(0);
+});
