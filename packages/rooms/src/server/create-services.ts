@@ -1,5 +1,6 @@
 /** Creates what the pages and the streams of a room server share. */
 import { slipsOfIndexes } from '../app/check-indexes.ts';
+import type { App } from '../app/rules.ts';
 import { storingTopicOf, tablesOf } from '../app/tables.ts';
 import { splitName } from '../queries/tables.ts';
 import { readViewedSchemas } from './admission/schema-fields.ts';
@@ -63,11 +64,6 @@ export function createServices(
   for (const { message, ...fields } of described.flatMap(slipsOfIndexes))
     logger.warn(message, fields);
   const viewed = new Set(Object.values(app.viewed ?? {}).flat());
-  const ofPages = new Set([
-    ...(app.writtenTopics ?? []),
-    ...(app.mutatedTopics ?? []),
-    ...Array.from(viewed, (name) => splitName(name)[0]),
-  ]);
   readViewedSchemas(app);
   const warnings = new RareWarnings(logger, clock);
   const counters = new Counters(app.topics.keys(), clock);
@@ -94,8 +90,7 @@ export function createServices(
     ...{ brokers, stores, budgets, logger, warnings, writerOf, serverWriter },
     counters,
     isShared: isSharing,
-    needsLandmarks: (name) =>
-      app.topics.has(name) && (app.writtenTopics === undefined || ofPages.has(name)),
+    needsLandmarks: (name) => needsLandmarks(app, name),
     tablesOf: (name) =>
       (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
         (table) => ({ ...table, isViewed: viewed.has(table.name) }),
@@ -145,6 +140,13 @@ export function createServices(
   };
   if (app.hasFiles) Object.assign(services, { files: createFiles(services, options, channel) });
   return { services, channel, shares };
+}
+
+function needsLandmarks(app: App, topic: string): boolean {
+  // An app that an earlier version of this package has defined does not say what pages may write.
+  const { topics, writtenTopics = topics, mutatedTopics, viewed = {} } = app;
+  const hasView = Object.values(viewed).some((all) => all.some((it) => splitName(it)[0] === topic));
+  return writtenTopics.has(topic) || !!mutatedTopics?.has(topic) || hasView;
 }
 
 function othersOf(

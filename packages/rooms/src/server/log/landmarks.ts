@@ -5,14 +5,12 @@
  *
  * None is ever left out to save space: the server would then have to overlook a restore, or to refuse a write without one.
  */
-import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import { sortableNumber } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { Place } from './log-port.ts';
 import type { WriteName } from './log-record.ts';
-import type { RoomLog } from './writes/appender.ts';
-import type { ServerWriter } from './writes/server-writer.ts';
 
 /** A row has the landmarks of so many offsets, and the first of these is its key. */
 const OFFSETS_PER_ROW = 16;
@@ -24,9 +22,14 @@ export type Landmark = readonly [
   resent?: number,
 ];
 
-export interface LandmarkParts {
-  readonly state: () => RoomLog;
-  readonly serverWriter: ServerWriter;
+/** What landmarks need of the state topic. */
+export interface StateRows {
+  askState<T>(query: (store: RoomStore) => T): Promise<T>;
+  changeState(
+    room: string,
+    key: string,
+    next: (stored: string | undefined) => string | null | undefined,
+  ): Promise<void>;
 }
 
 export const secondOf = (timeMs: number): number => Math.floor(timeMs / 1000);
@@ -37,16 +40,15 @@ export const hashOfWrite = ({ writer, sequence }: WriteName): number =>
 export const rowKeyOf = (offset: number): string =>
   sortableNumber(offset - (offset % OFFSETS_PER_ROW));
 
-const parse = (value: Uint8Array | null | undefined): Landmark[] =>
-  value ? (JSON.parse(utf8Decode(value)) as Landmark[]) : [];
+const parse = (text = '[]'): Landmark[] => JSON.parse(text) as Landmark[];
 
 export class Landmarks {
-  readonly #parts: LandmarkParts;
+  readonly #state: StateRows;
   /** A room of the state topic that no page can name. */
   readonly #room: string;
 
-  constructor(parts: LandmarkParts, { topic, partition }: Place) {
-    this.#parts = parts;
+  constructor(state: StateRows, { topic, partition }: Place) {
+    this.#state = state;
     this.#room = `\u0000landmarks/${topic}/${partition}`;
   }
 
@@ -54,7 +56,7 @@ export class Landmarks {
   async at(offset: number): Promise<Landmark | undefined> {
     if (offset < 0) return undefined;
     const range = { from: '', to: sortableNumber(offset + 1), isBackward: true };
-    return this.#ask((store) => {
+    return this.#state.askState((store) => {
       for (const [key] of store.rows.keys(this.#room, range, 2)) {
         const found = this.#rowIn(store, key).findLast((it) => it[0] <= offset);
         if (found !== undefined) return found;
@@ -82,8 +84,9 @@ export class Landmarks {
     // If the topic has gone back without the state topic, the landmarks of its lost end are still there.
     const isOutdated = (it: Landmark): boolean => it[0] > first && it[1] < second;
     const firstKey = rowKeyOf(first);
-    const outdatedKeys = await this.#ask((store) =>
-      Array.from(store.rows.keys(this.#room, { from: firstKey }, 2), ([key]) => key).filter(
+    const range = { from: firstKey, to: undefined };
+    const outdatedKeys = await this.#state.askState((store) =>
+      Array.from(store.rows.keys(this.#room, range, 2), ([key]) => key).filter(
         (key) => key !== firstKey && this.#rowIn(store, key).some(isOutdated),
       ),
     );
@@ -101,22 +104,17 @@ export class Landmarks {
   }
 
   #change(key: string, next: (stored: Landmark[]) => Landmark[]): Promise<void> {
-    const { serverWriter, state } = this.#parts;
-    return serverWriter.change(state(), this.#room, key, (value) => {
+    return this.#state.changeState(this.#room, key, (value) => {
       const stored = parse(value);
       const changed = next(stored);
       const text = JSON.stringify(changed);
       if (text === JSON.stringify(stored)) return undefined;
-      return changed.length === 0 ? null : utf8Encode(text);
+      return changed.length === 0 ? null : text;
     });
   }
 
   #rowIn({ rows }: RoomStore, key: string): Landmark[] {
-    return parse(rows.get(this.#room, key)?.record.value);
-  }
-
-  #ask<T>(query: (store: RoomStore) => T): Promise<T> {
-    const { partition } = this.#parts.state();
-    return partition.despiteDamage(() => partition.ask(query));
+    const value = rows.get(this.#room, key)?.record.value;
+    return value ? parse(utf8Decode(value)) : [];
   }
 }

@@ -2,6 +2,7 @@
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { Stores } from '../../store/open-stores.ts';
 import type { IndexedTable } from '../../store/state/index-entries.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import { Appender, type AppenderOptions, type RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
@@ -85,6 +86,12 @@ export class RoomLogs {
   /** False until the state topic is followed. */
   get isStateFull(): boolean {
     return this.#topics.get(this.#stateTopic)?.logs[0]?.partition.lacksSpace ?? false;
+  }
+
+  /** Asks the store of the state topic, and waits if that is being built. */
+  askState<T>(query: (store: RoomStore) => T): Promise<T> {
+    const { partition } = this.state;
+    return partition.despiteDamage(() => partition.ask(query));
   }
 
   /** Replaces a row of the state topic by what `next` makes of its latest text. Null deletes the row, and undefined leaves it. */
@@ -354,13 +361,10 @@ export class RoomLogs {
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
-      const { serverWriter, needsLandmarks } = this.#options;
+      const hasLandmarks = hasRows && this.#options.needsLandmarks(name);
       const partition = new FollowedPartition({
         ...options,
-        landmarks:
-          hasRows && needsLandmarks(name)
-            ? new Landmarks({ state: () => this.state, serverWriter }, client)
-            : undefined,
+        landmarks: hasLandmarks ? new Landmarks(this, client) : undefined,
         highTime: this.highTime,
         topicId: id,
         firstId,

@@ -20,7 +20,7 @@ import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
 import { Late, type MaybePromise } from '../../waiting.ts';
-import { recordsOfGroup } from '../../log/writes/record-group.ts';
+import { recordsOfGroup, type GroupMember } from '../../log/writes/record-group.ts';
 import {
   RuleFailed,
   type Outcome,
@@ -224,10 +224,7 @@ export class CallRunner {
     // Only a page sends a call again.
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
-    // A resent write is known by this header (log/landmark-watch.ts), which rows have already.
-    if (acceptedMs && rows.length === 0)
-      proof.push(textHeader(RESTORED_HEADER, String(acceptedMs)));
-    return { records: recordsOfGroup(room, rows, groupCallOf(calling, stored.result), proof) };
+    return { records: recordsOfCall(calling, rows, stored.result, proof) };
   }
 
   #withPresentKeys({ room, write }: Calling, read: ReadRows): MaybePromise<RenamedCall> {
@@ -416,6 +413,19 @@ const unreadKeysOf = (
   [...changes.keys()].filter(
     (key) => !read.includes(key) && !(renamed?.has(key) && changes.get(key) === null),
   );
+
+function recordsOfCall(
+  calling: Calling,
+  rows: readonly GroupMember[],
+  result: string | undefined,
+  proof: readonly HeaderInput[],
+): Prepared['records'] {
+  const { room, acceptedMs } = calling;
+  // A resent write is known by this header (log/landmark-watch.ts). Rows have it anyway, but not the mark of a call without any.
+  const isBare = acceptedMs !== undefined && rows.length === 0;
+  const last = isBare ? [...proof, textHeader(RESTORED_HEADER, String(acceptedMs))] : proof;
+  return recordsOfGroup(room, rows, groupCallOf(calling, result), last);
+}
 
 const groupCallOf = (
   { writer, sequence, author }: Calling,
