@@ -2,6 +2,7 @@
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import type { Stores } from '../../store/open-stores.ts';
 import type { IndexedTable } from '../../store/state/index-entries.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import { Appender, type AppenderOptions, type RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
@@ -9,6 +10,7 @@ import { RoomsConfigError, type TopicFacts } from './create-topics.ts';
 import { FollowedPartition, type FollowOptions } from './followed-partition.ts';
 import { PartitionClient, type Brokers } from './partition-client.ts';
 import { HighTime } from './high-time.ts';
+import { Landmarks } from './landmarks.ts';
 import { isStateReplaced, noteLineage, type Lineage } from './lineage.ts';
 import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
@@ -39,6 +41,8 @@ export type RoomLogsOptions = Pick<
     readonly hasQuotas?: boolean;
     /** Set in an app with files. All its topics then have an index of files, also those of other versions. */
     readonly unusedFileMs?: number | undefined;
+    /** Whether pages may write to this topic of rows, or see it under a view. */
+    readonly needsLandmarks: (topic: string) => boolean;
     /** The topic and its tables, as far as the app has them. */
     readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
@@ -82,6 +86,12 @@ export class RoomLogs {
   /** False until the state topic is followed. */
   get isStateFull(): boolean {
     return this.#topics.get(this.#stateTopic)?.logs[0]?.partition.lacksSpace ?? false;
+  }
+
+  /** Asks the store of the state topic, and waits if that is being built. */
+  askState<T>(query: (store: RoomStore) => T): Promise<T> {
+    const { partition } = this.state;
+    return partition.despiteDamage(() => partition.ask(query));
   }
 
   /** Replaces a row of the state topic by what `next` makes of its latest text. Null deletes the row, and undefined leaves it. */
@@ -351,8 +361,10 @@ export class RoomLogs {
       );
       const client = new PartitionClient(this.#options.brokers, name, number);
       const options = { ...this.#options, client, store, hasRows, partitionCount, tombstonesMs };
+      const hasLandmarks = hasRows && this.#options.needsLandmarks(name);
       const partition = new FollowedPartition({
         ...options,
+        landmarks: hasLandmarks ? new Landmarks(this, client) : undefined,
         highTime: this.highTime,
         topicId: id,
         firstId,
