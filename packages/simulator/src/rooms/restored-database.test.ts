@@ -194,6 +194,37 @@ it.each([true, false])(
   },
 );
 
+it.each([
+  { isLost: true, hasRestarted: true, errors: [{ errorName: 'Superseded' }] },
+  { isLost: true, hasRestarted: false, errors: [] },
+  { isLost: false, hasRestarted: true, errors: [] },
+])(
+  'judges a call without a view by the log (lost: $isLost) and the database (restarted: $hasRestarted)',
+  async ({ isLost, hasRestarted, errors }) => {
+    const { world, database, page, room, refused, commit, comeBack, restart } = await start();
+    room.rows(cards).subscribe(() => {});
+    await commit('kept', undefined, undefined, true);
+    const restore = await backUp(world);
+    await world.wait(RECOVERY_MS);
+    const privately = { key: 'kept', value: { n: 2 } };
+    if (isLost) await world.result(world.servers[0]!.server!.room(ROOM).publish(cards, privately));
+    await world.wait(RECOVERY_MS);
+    page.setOffline(true);
+    await world.result(room.mutate(add, 'kept'));
+    await restore();
+    if (hasRestarted) await restart();
+    await comeBack();
+    await world.until(() => refused.length + database.calls.size === 2);
+    expect(refused).toMatchObject(errors);
+    if (errors.length === 0) return;
+
+    // The tab still remembers the lost state, which is further than the one that it shows now.
+    await restart();
+    await commit('fresh');
+    expect(refused).toHaveLength(1);
+  },
+);
+
 it('a page asks again if the database cannot tell', async () => {
   const { world, database, refused, restart, commit } = await start();
   database.calls.delete(await commit('lost'));

@@ -250,8 +250,9 @@ export class FrontRoom implements api.Room {
 
   #write(topic: AnyTopic, encoded: MaybePromise<Encoded>, isCall = false): Promise<api.RoomWrite> {
     const place = this.#placeIn(topic);
-    const states = isCall ? this.front.shownOffsets.reachedIn(place) : [];
-    const shown = states[0] && { origin: `[${Math.max(...states.map(boundOf))}]` };
+    const states = isCall ? [...this.front.shownOffsets.reachedIn(place)] : [];
+    const [last] = states.sort((a, b) => boundOf(b) - boundOf(a) || b.offset - a.offset);
+    const shown = last && { origin: `[${boundOf(last)},${last.offset}]` };
     const ofCall = isCall && { defaults: [], ...shown };
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...ofCall, ...content })),

@@ -4,7 +4,7 @@
  */
 import type { Clock } from '@odradek/ports';
 import type { RoomLogs } from './room-logs.ts';
-import { ROOM, notesOf, readNotes, type DatabaseLoss, type Note } from './lost-calls.ts';
+import { ROOM, notesOf, readNotes, type Note } from './lost-calls.ts';
 
 /** The unit of a page's time bound (client/undone.ts). */
 export const SECOND_MS = 1000;
@@ -41,17 +41,14 @@ export async function noteMended(
   });
 }
 
-/** The losses of the database that has this incarnation. Rejects while no bridge has looked at it. */
-export async function lossesOf(
-  logs: RoomLogs,
-  incarnation: string,
-): Promise<readonly DatabaseLoss[]> {
+/** What the log has noted of the database that has this incarnation. Rejects while no bridge has looked at it. */
+export async function noteOf(logs: RoomLogs, incarnation: string): Promise<Note | undefined> {
   const isIt = (note: Note): boolean => note.incarnation === incarnation;
   const known = [...(await readNotes(logs)).values()].find(isIt);
-  if (known !== undefined) return known.losses ?? [];
+  if (known !== undefined) return known;
   const notes = [...(await notesOf(logs)).values()];
   // A log that has never had a bridge has shown nothing of any database.
-  if (notes.length === 0 || notes.some(isIt)) return notes.find(isIt)?.losses ?? [];
+  if (notes.length === 0 || notes.some(isIt)) return notes.find(isIt);
   const error = new Error('the database was restarted or restored, and no bridge has seen it yet');
   throw Object.assign(error, { retriable: true });
 }

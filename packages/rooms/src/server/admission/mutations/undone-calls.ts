@@ -2,7 +2,7 @@
  * A call in a database must not run on rows that a restore has taken back behind what its user had seen. Nobody knows which
  * rows its statements depend on, so any loss in its topic counts.
  */
-import { SECOND_MS, lossesOf } from '../../log/database-losses.ts';
+import { SECOND_MS, noteOf } from '../../log/database-losses.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import type { RoomLogs } from '../../log/room-logs.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
@@ -22,10 +22,10 @@ export interface Arrival {
   readonly proofCount: number;
 }
 
-/** Without a view, the `origin` of a call has only the time bound of what its tab had shown (wire/seen.ts). */
-function boundIn({ origin }: SentWrite): number | undefined {
-  const digits = /^\[(\d{1,15})]$/.exec(String(origin))?.[1];
-  return digits === undefined ? undefined : Number(digits);
+/** Without a view, the `origin` of a call has only the time bound and the offset of what its tab had shown (wire/seen.ts). */
+function shownIn({ origin }: SentWrite): [boundMs?: number, offset?: number] {
+  const isValid = /^\[\d{1,15}(,\d{1,15})?]$/.test(String(origin));
+  return isValid ? (String(origin).slice(1, -1).split(',').map(Number) as [number, number?]) : [];
 }
 
 /** `incarnation` is that of the database in which the call is about to run. Rejects if the call has to wait. */
@@ -37,8 +37,9 @@ export async function whyUndone(
   incarnation: string,
 ): Promise<Refused | undefined> {
   const seen = typeof write.origin === 'string' ? seenBy(write) : undefined;
-  const boundMs = seen?.[1] ?? boundIn(write);
-  for (const loss of await lossesOf(logs, incarnation)) {
+  const [boundMs, offset] = seen ? [seen[1], seen[0]] : shownIn(write);
+  const note = await noteOf(logs, incarnation);
+  for (const loss of note?.losses ?? []) {
     const { topics, fromMs, foundMs, mendedMs = Infinity } = loss;
     // A page that says nothing had made the call by the time of its arrival.
     const isAffected =
@@ -47,8 +48,10 @@ export async function whyUndone(
         : boundMs + SECOND_MS > fromMs && boundMs < mendedMs;
     if (isAffected && topics.includes(write.topic)) return UNDONE;
   }
-  // If the log has gone back too, it cannot tell what the database has lost.
-  const isUndone =
-    seen && (await isUndoneUpTo({ partition, proofCount, boundMs: seen[1] }, seen[0]));
-  return isUndone ? UNDONE : undefined;
+  if (boundMs === undefined || offset === undefined) return undefined;
+  // If the log has gone back too, it cannot tell what the database has lost. One that has run without a break has lost nothing.
+  const hasRunSince = note !== undefined && (note.restartedMs ?? note.sinceMs) < boundMs;
+  // Pages repeat their accepted calls after such a restore, and most of them were made on the lost effects of others.
+  if (!seen && (hasRunSince || write.acceptedMs !== undefined)) return undefined;
+  return (await isUndoneUpTo({ partition, proofCount, boundMs }, offset)) ? UNDONE : undefined;
 }
