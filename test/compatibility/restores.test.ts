@@ -31,23 +31,26 @@ it('a device reports the lost call of eab12737, and a handler doubts its previou
   await expect.poll(() => handled).toMatchObject([{ value: 'second', isPreviousLost: true }]);
 });
 
-it('a call of 61bfb001 that was made on a noted loss is refused, and a new one runs', async () => {
-  const data = await storedData<Record<'server' | 'device', StoredFiles>>('losses-61bfb001');
-  await using server = await temporaryFolder();
-  await using device = await temporaryFolder();
-  await unpack(data.server, server.path);
-  await unpack(data.device, device.path);
-  const called: unknown[] = [];
-  const app = appOf({ incarnation: 'second', onCall: ({ args }) => void called.push(args) });
-  await using broker = await startBroker({ app, port: 0, dataDir: server.path });
-  expect(await broker.bridgePort().logOf('db').unmended()).toBeUndefined();
-  await using site = await siteOf(broker);
-  const url = `ws://127.0.0.1:${site.port}/bus`;
-  const storage = fileStorage(device.path);
-  await using rooms = await open({ name: 'tasks', user: 'ann', url, storage });
-  const refused: unknown[] = [];
-  rooms.onRefused((write) => refused.push(write));
-  await expect.poll(() => refused).toMatchObject([{ errorName: 'Superseded', value: 'a' }]);
-  await rooms.room('team').mutate(finish, 'b');
-  await expect.poll(() => called[0]).toBe('b');
-});
+it.each(['61bfb001', 'f5c7c2da'])(
+  'a call of %s that was made on a noted loss is refused, and a new one runs',
+  async (commit) => {
+    const data = await storedData<Record<'server' | 'device', StoredFiles>>(`losses-${commit}`);
+    await using server = await temporaryFolder();
+    await using device = await temporaryFolder();
+    await unpack(data.server, server.path);
+    await unpack(data.device, device.path);
+    const called: unknown[] = [];
+    const app = appOf({ incarnation: 'second', onCall: ({ args }) => void called.push(args) });
+    await using broker = await startBroker({ app, port: 0, dataDir: server.path });
+    expect(await broker.bridgePort().logOf('db').unmended()).toBeUndefined();
+    await using site = await siteOf(broker);
+    const url = `ws://127.0.0.1:${site.port}/bus`;
+    const storage = fileStorage(device.path);
+    await using rooms = await open({ name: 'tasks', user: 'ann', url, storage });
+    const refused: unknown[] = [];
+    rooms.onRefused((write) => refused.push(write));
+    await expect.poll(() => refused).toMatchObject([{ errorName: 'Superseded', value: 'a' }]);
+    await rooms.room('team').mutate(finish, 'b');
+    await expect.poll(() => called[0]).toBe('b');
+  },
+);
