@@ -760,13 +760,14 @@ it('follows no script that shows more while a bridge of another log makes no cla
   await db.install();
   const withNumber = { ...ALL, value: "jsonb_build_object('status', status, 'number', id)" };
   await pool.query(await db.sql.syncTable('orders', withNumber));
-  const { rows, skipWaits, logged, broker } = await serve();
+  const { rows, skip, skipWaits, logged, broker } = await serve();
   await pool.query(`insert into odradek.cursors (log, topic, position, holder)
     select 'of 0.3.0', unnest('{"",orders}'::text[]), 0, 'its bridge'`);
   const script = elsewhere();
   await script.syncTable('orders', WITH_PRICE);
   expect(printedByExit()).toContain('stop that bridge');
   await skipWaits();
+  skip(3_600_000);
   expect(await rows()).toEqual(OPEN);
   expect(logged.join()).toMatch(/has put them back.*db.sql.syncTable/);
   await script.syncTable('orders', ALL);

@@ -91,17 +91,17 @@ export function acceptedOf(memory: Memory): Accepted {
   return accepted;
 }
 
-const definitionOf = <T extends Definition>(
+export const definitionOf = <T extends Definition>(
   all: readonly T[],
   audience: AudienceKey,
 ): T | undefined => all.find((it) => isSameAudience(it, audience));
 
-const hasSet = (claims: Claims, stored: StoredDefinition): boolean =>
+export const hasSet = (claims: Claims, stored: StoredDefinition): boolean =>
   (entryOf(claims.topics, stored.topic)?.synced ?? []).some(
     (said) => showsSame(said, stored) && (said.setAtMs ?? null) === stored.setAtMs,
   );
 
-function hasRemoved(claims: Claims, removed: AudienceKey, { latestMs }: Memory): boolean {
+export function hasRemoved(claims: Claims, removed: AudienceKey, { latestMs }: Memory): boolean {
   const { ended = [], atMs = 0 } = entryOf(claims.topics, removed.topic) ?? {};
   return atMs > latestMs && ended.some((one) => isSameAudience(one, removed) && one.wasRemoved);
 }
@@ -129,7 +129,7 @@ export function whyUnclaimedFails(
 }
 
 /** A log publishes what it accepts before it remembers it. So the database has an earlier revision only after a restore. */
-const isRestored = ({ topic, memory, survey }: Case): boolean =>
+export const isRestored = ({ topic, memory, survey }: Case): boolean =>
   (entryOf(survey.own?.accepted, topic)?.revision ?? 0) < memory.revision;
 
 /** For an audience that is new, or has other options. */

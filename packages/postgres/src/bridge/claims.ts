@@ -2,6 +2,7 @@
  * What each log tells the others about the options that it wants. Its *claims* are stored as the `report` of its cursor of
  * rechecks, which has no other use for that column.
  */
+import type { Queryable } from '../pool.ts';
 import { cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { IS_RUNNING, NOW_MS } from '../tables/calls.ts';
 import { definitionsWhere } from '../tables/declarations.ts';
@@ -19,6 +20,7 @@ export interface OwnRows {
   readonly sql: ReservedConnection;
   readonly topics: readonly string[];
   readonly own: string;
+  readonly lockedRechecks: string;
   updating(changes: string, condition: string): string;
 }
 
@@ -99,6 +101,19 @@ export function surveying(own: string, topics: readonly string[]): string {
 export async function surveyOf({ sql, own, topics }: OwnRows): Promise<Survey> {
   const [survey] = await sql.run<[Survey]>(bookkeeping(surveying(own, topics)));
   return survey;
+}
+
+/** Reads the log's declaration for a topic, and keeps all servers from publishing another until the transaction of `sql` ends. */
+export async function lockDeclaration(
+  sql: Queryable,
+  { lockedRechecks }: OwnRows,
+  topic: string,
+): Promise<Declaration | undefined> {
+  const { rows } = await sql.query<{ claims: string | null }>(
+    `select report::text as claims from ${lockedRechecks} as it`,
+  );
+  const claims = JSON.parse(rows[0]?.claims ?? 'null') as Claims | null;
+  return entryOf(claims?.topics, topic);
 }
 
 /** Resolves with false if another server of the log has been faster. The next survey has that server's claims. */

@@ -93,6 +93,8 @@ export class Cursors {
   readonly own: string;
   /** A subquery for the log's cursors. */
   readonly rows: string;
+  /** A subquery that locks its cursor of rechecks. */
+  readonly lockedRechecks: string;
   readonly polling: string;
   readonly #id: string;
   readonly #restarts: number;
@@ -125,6 +127,7 @@ export class Cursors {
     this.args = this.argsFor(this.topics);
     this.own = `log = ${literal(id)} and topic = any(${texts(this.topics)})`;
     this.rows = cursorsOfLog(literal(id), texts(this.topics));
+    this.lockedRechecks = cursorOf(literal(id), literal(RECHECKS), 'for update');
     this.polling = `select odradek.poll(${this.args}) as answer`;
   }
 

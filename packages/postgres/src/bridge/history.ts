@@ -90,6 +90,10 @@ export function historyAfter(
   };
 }
 
+/** Whether a change has replaced these options. */
+export const hasShown = ({ former = [] }: History, definition: Definition): boolean =>
+  former.includes(digestOf(textOf(definition)));
+
 /** False if these options only take fields from what the log shows. */
 export const mayShowMore = (shown: Shown, wanted: Definition, shapes: Shapes): boolean =>
   compare(counterpartIn(shown.definitions, wanted), wanted, shapes).gained.length > 0;
@@ -110,8 +114,8 @@ export function whyHidden(shown: Shown, wanted: Definition, shapes: Shapes): str
 }
 
 function whyHiddenInAudience(shown: Shown, wanted: Definition, shapes: Shapes): string | undefined {
-  const { former = [], hidden = [], limits = [] } = shown;
-  if (former.includes(digestOf(textOf(wanted)))) return 'the rooms have had these options before';
+  const { hidden = [], limits = [] } = shown;
+  if (hasShown(shown, wanted)) return 'the rooms have had these options before';
   const { gained, lost } = compare(counterpartIn(shown.definitions, wanted), wanted, shapes);
   if (gained.length === 0) return undefined;
   const [, returning] = gained.find(([digest]) => hidden.includes(digest)) ?? [];

@@ -10,6 +10,7 @@
  */
 import type { Clock, Logger } from '@odradek/ports';
 import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
+import type { Queryable } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
@@ -18,11 +19,12 @@ import type { Declaration, Declarations, Definition } from '../tables/declaratio
 import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
 import { restoreAudiences } from '../tables/sync-table.ts';
-import { UNCLAIMED_MS, WAY_THROUGH, acceptedOf, accepting } from './accepted-options.ts';
+import { UNCLAIMED_MS, acceptedOf, accepting } from './accepted-options.ts';
 import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options.ts';
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
-import { entryOf, publish, seniorsOf, surveyOf } from './claims.ts';
+import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
+import { PutBacks, deviationsOf, type Deviation } from './put-backs.ts';
 import { RollCall } from './roll-call.ts';
 
 const RETRY_MS = 30_000;
@@ -54,6 +56,13 @@ interface Judgement {
   readonly reasons: readonly string[];
 }
 
+/** A judgement by which the stored options have to change. */
+interface Refusal extends Judgement {
+  readonly deviations: readonly Deviation[];
+  /** The declaration that the log had published. */
+  readonly claim: Declaration | undefined;
+}
+
 const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
   stored.filter((it) => it.topic === topic);
 
@@ -61,6 +70,7 @@ export class OptionsGuard {
   readonly rollCall: RollCall;
   readonly #declarations: Declarations;
   readonly #logger: Logger;
+  readonly #putBacks: PutBacks;
   readonly #disputes = new Map<string, Dispute>();
   /** What this bridge has last read of the log's memory, by topic. */
   readonly #memories = new Map<string, Memory>();
@@ -72,6 +82,7 @@ export class OptionsGuard {
     this.rollCall = new RollCall(declarations, port);
     this.#declarations = declarations;
     this.#logger = port.logger;
+    this.#putBacks = new PutBacks(port);
   }
 
   /** Whether the rooms may get the rows of tables that were read together with `stored`. */
@@ -127,6 +138,7 @@ export class OptionsGuard {
     if (declarations.isChanging) return true;
     if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
 
+    this.#putBacks.review(survey);
     const claims = this.#claimsWithDeclarations(survey, topics);
     const afterRollCall = claims === survey.own && this.rollCall.hold(claims, survey, topics);
     if (afterRollCall) {
@@ -164,7 +176,13 @@ export class OptionsGuard {
     for (const [topic, judgement] of refused) {
       if (!this.#disputes.has(topic)) this.#disputes.set(topic, {});
       if (this.#yieldsToSenior(cursors, survey, topic, claims.sinceMs)) continue;
-      if (await this.#restore(cursors, survey, topic, judgement)) hasRestored = true;
+      const memory = this.#memories.get(topic);
+      const situation = { topic, memory, survey, sinceMs: claims.sinceMs };
+      const deviations = deviationsOf(situation, judgement.wanted);
+      if (this.#waitsForDeploy(cursors, survey, topic, deviations)) continue;
+      const claim = entryOf(claims.topics, topic);
+      if (await this.#restore(cursors, survey, topic, { ...judgement, deviations, claim }))
+        hasRestored = true;
     }
     return !hasRestored;
   }
@@ -220,6 +238,21 @@ export class OptionsGuard {
     )
       this.#report(topic, { problem: IS_CLAIMED });
     return true;
+  }
+
+  /** A server that has made its call a moment ago claims it as soon as its bridge starts. */
+  #waitsForDeploy(
+    { port }: OwnCursors,
+    survey: Survey,
+    topic: string,
+    deviations: readonly Deviation[],
+  ): boolean {
+    // A put-back that has failed has had its wait.
+    if (this.#disputes.get(topic)?.retryMs !== undefined) return false;
+    return (
+      this.#putBacks.mayReveal(deviations, survey) &&
+      this.#wait(port.clock, survey, topic) < UNCLAIMED_MS
+    );
   }
 
   /** Returns for how long the dispute has waited for another log, with the options that the database has now. */
@@ -313,29 +346,27 @@ export class OptionsGuard {
 
   /** Resolves with whether it has had its turn. */
   async #restore(
-    { sql, port }: OwnCursors,
+    cursors: OwnCursors,
     survey: Survey,
     topic: string,
-    { wanted, reasons }: Judgement,
+    { wanted, reasons, deviations, claim }: Refusal,
   ): Promise<boolean> {
+    const { sql, port } = cursors;
     const nowMs = port.clock.monotonicMs();
     if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return false;
     const declarations = this.#declarations;
     const declaration = declarations.get(topic);
     const judged = [...wanted, ...storedOf(survey, topic)];
-    const isCurrent = (present: readonly Definition[]): boolean =>
+    // A later server may have published its call since the survey, and may be writing rows by it.
+    const isCurrent = async (present: readonly Definition[], within: Queryable): Promise<boolean> =>
+      (await lockDeclaration(within, cursors, topic))?.atMs === claim?.atMs &&
       !declarations.isChanging &&
       declarations.get(topic) === declaration &&
       present.every((one) => judged.some((it) => showsSame(it, one)));
     try {
+      const reason = [...new Set(reasons)].join('; ') || 'a server has declared the audience';
       if (await restoreAudiences(sql, topic, wanted, isCurrent))
-        this.#logger.warn(
-          `the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back. ${WAY_THROUGH}`,
-          {
-            topic,
-            reason: [...new Set(reasons)].join('; ') || 'a server has declared the audience',
-          },
-        );
+        this.#putBacks.note(topic, deviations, reason);
       this.#disputes.set(topic, {});
       return true;
     } catch (error) {

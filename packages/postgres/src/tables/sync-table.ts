@@ -274,13 +274,13 @@ export async function restoreAudiences(
   pool: Pool,
   topic: string,
   wanted: readonly Definition[],
-  isCurrent: (present: readonly StoredDefinition[]) => boolean,
+  isCurrent: (present: readonly StoredDefinition[], sql: Queryable) => Promise<boolean>,
 ): Promise<boolean> {
   // Defining an audience commits, and so gives up the turn. Each pass therefore defines only one.
   const restoreOne = async (sql: Queryable): Promise<boolean> => {
     const { present } = await storedNow(sql, topic);
-    const differences = isCurrent(present) ? differencesOf(wanted, present) : undefined;
-    if (differences === undefined) return false;
+    const differences = differencesOf(wanted, present);
+    if (differences === undefined || !(await isCurrent(present, sql))) return false;
     await sql.query(`do ${literal(`begin ${REFUSE_DURING_RESTORE} end`)}`);
     for (const key of differences.unwanted) await deleteAudience(sql, key);
     const [missing] = differences.missing;

@@ -1,0 +1,257 @@
+/** Tests deploys that change the options of `syncTable`, with a gateway and a pool for each server of one log. */
+import { isDeepStrictEqual } from 'node:util';
+import { postgres, type Bridge, type TableOptions } from '@odradek/postgres';
+import type { Logger } from '@odradek/ports';
+import { defineApp, topic } from '@odradek/rooms';
+import type { SourceLog } from '@odradek/rooms/bridges';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { startBroker, startGateway } from '../../packages/node/src/entries/broker.ts';
+import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
+import { freePort } from '../support/free-port.ts';
+import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { until } from '../support/until.ts';
+
+const HOUR_MS = 3_600_000;
+const orders = topic('orders', { keep: 'latest' });
+const app = defineApp({
+  topics: [orders],
+  authenticate: () => undefined,
+  rooms: { team: { read: () => true } },
+});
+const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('status', status)" };
+const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
+
+let server: PostgresServer;
+let count = 0;
+beforeAll(async () => void (server = await startPostgres(await freePort())));
+afterAll(() => server[Symbol.asyncDispose]());
+
+async function start() {
+  const name = `deploy${++count}`;
+  const admin = poolOf(server.urlOf());
+  await admin.query(`create database ${name}`);
+  await admin.end();
+  function newPool() {
+    const pool = poolOf(server.urlOf(name));
+    onTestFinished(() => pool.end());
+    return pool;
+  }
+  const pool = newPool();
+  await pool.query(`create table orders (id int primary key, status text, price int);
+    insert into orders values (1, 'open', 1)`);
+  const broker = await startBroker({ port: 0 });
+  onTestFinished(() => broker.stop());
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
+  const logger: Logger = { debug() {}, info() {}, warn, error: warn, child: () => logger };
+  let skippedMs = 0;
+  /** The values that any bridge has written, without repetitions. */
+  const written: unknown[] = [];
+
+  async function newServer() {
+    const own = newPool();
+    const db = postgres(own);
+    let onQuery = (_text: string): Promise<void> | void => {};
+    own.on('connect', (client) => {
+      const query = client.query.bind(client) as (...args: unknown[]) => Promise<unknown>;
+      const observed = async (statement: string | { text: string }, ...more: unknown[]) => {
+        await onQuery(typeof statement === 'string' ? statement : statement.text);
+        return query(statement, ...more);
+      };
+      Object.assign(client, { query: observed });
+    });
+    const gateway = await startGateway({ app, brokers: broker.brokers });
+    const port = gateway.bridgePort();
+    const clock = Object.create(port.clock, {
+      monotonicMs: { value: () => port.clock.monotonicMs() + skippedMs },
+    });
+    function logOf(source: string): SourceLog {
+      const log = port.logOf(source);
+      const write: SourceLog['write'] = (room, name, changes) => {
+        for (const { value } of changes) {
+          const row: unknown = value && JSON.parse(Buffer.from(value).toString());
+          if (!isDeepStrictEqual(row, written.at(-1))) written.push(row);
+        }
+        return log.write(room, name, changes);
+      };
+      return { ...log, write };
+    }
+    let bridge: Bridge | undefined;
+    async function stop(): Promise<void> {
+      await bridge?.stop();
+      await gateway.stop();
+    }
+    onTestFinished(stop);
+    return {
+      stop,
+      call: (options: TableOptions) => db.syncTable('orders', options),
+      end: () => db.unsyncTable('orders', NARROW),
+      startBridge(): Promise<void> {
+        bridge = db.bridge({ bridgePort: () => ({ ...port, clock, logger, logOf }) });
+        return bridge.caughtUp();
+      },
+      caughtUp: () => bridge!.caughtUp(),
+      /** Resolves when the bridge has judged the stored options. `caughtUp` does that first, but waits while the topic pauses. */
+      judge: () =>
+        new Promise<void>((resolve) => {
+          onQuery = (text) =>
+            text.includes('collect(false)::text as answer') ? resolve() : undefined;
+          bridge!.caughtUp().catch(() => {});
+        }),
+      /** Resolves when the bridge is about to change an audience, with a function that lets it go on. */
+      holdNextChange: () =>
+        new Promise<() => void>((resolve) => {
+          onQuery = (text) => {
+            if (!/^(?!begin).*lock table odradek.turn in exclusive mode/s.test(text)) return;
+            onQuery = () => {};
+            return new Promise((release) => resolve(release));
+          };
+        }),
+      async row(): Promise<unknown> {
+        await bridge!.caughtUp();
+        return (await gateway.room('team').get(orders, '1'))?.value;
+      },
+    };
+  }
+  return {
+    pool,
+    warnings,
+    written,
+    newServer,
+    skip: (ms: number): void => void (skippedMs += ms),
+    async running(options: TableOptions) {
+      const started = await newServer();
+      await started.call(options);
+      await started.startBridge();
+      return started;
+    },
+    migrate: async (options: TableOptions) =>
+      pool.query(await postgres(pool).sql.syncTable('orders', options)),
+    hasStored: async ({ value }: TableOptions): Promise<boolean> =>
+      (await pool.query("select from odradek.audiences where options ->> 'value' = $1", [value]))
+        .rowCount === 1,
+    /** Changes the price, and resolves when a bridge has written or dropped that change. */
+    async setPrice(price: number): Promise<void> {
+      await pool.query('update orders set price = $1', [price]);
+      const waiting = 'select from odradek.notes union all select from odradek.outbox';
+      await until(async () => (await pool.query(waiting)).rowCount === 0);
+    },
+  };
+}
+
+const HIDDEN = { status: 'open' };
+const SHOWN = { status: 'open', price: 1 };
+
+it.each(['before', 'after'])(
+  'rolls out and back without a warning if a server calls syncTable %s its bridge starts',
+  async (when) => {
+    const { warnings, written, newServer, running, skip } = await start();
+    let old = await running(WIDE);
+    for (const options of [NARROW, WIDE, NARROW]) {
+      const next = await newServer();
+      if (when === 'after') await next.startBridge();
+      await next.call(options);
+      await old.judge();
+      if (when === 'before') await next.startBridge();
+      const row = options === WIDE ? SHOWN : HIDDEN;
+      expect([await next.row(), await old.row()]).toEqual([row, row]);
+      skip(HOUR_MS);
+      await old.caughtUp();
+      await old.stop();
+      old = next;
+    }
+    expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN]);
+    expect(warnings).toEqual([]);
+  },
+);
+
+it.each(['a column', 'the audience'])(
+  'shows nothing more by the old options after a starting server has hidden %s',
+  async (what) => {
+    const { warnings, written, newServer, running, setPrice } = await start();
+    const old = await running(WIDE);
+    const next = await newServer();
+    await (what === 'a column' ? next.call(NARROW) : next.end());
+    await old.judge();
+    await setPrice(2);
+    await next.startBridge();
+    expect(written).toEqual([SHOWN, what === 'a column' ? HIDDEN : null]);
+    expect(warnings).toEqual([]);
+  },
+);
+
+it('does not pause a topic for a starting server that only adds a field', async () => {
+  const { newServer, running, hasStored } = await start();
+  const old = await running(NARROW);
+  await (await newServer()).call(WIDE);
+  await old.judge();
+  expect(await hasStored(NARROW)).toBe(true);
+});
+
+it.each(['a slow server', 'a script', 'a migration'])(
+  'gives no warning if %s has set the options long before a bridge of the deploy starts',
+  async (who) => {
+    const { warnings, written, newServer, running, migrate, hasStored, skip } = await start();
+    const old = await running(WIDE);
+    const next = await newServer();
+    if (who === 'a migration') await migrate(NARROW);
+    else await (who === 'a script' ? await newServer() : next).call(NARROW);
+    await old.judge();
+    skip(UNCLAIMED_MS);
+    await until(() => hasStored(WIDE));
+    if (who !== 'a slow server') await next.call(NARROW);
+    await next.startBridge();
+    skip(HOUR_MS);
+    expect([await next.row(), await old.row()]).toEqual([HIDDEN, HIDDEN]);
+    expect(written).toEqual([SHOWN, HIDDEN]);
+    expect(warnings).toEqual([]);
+  },
+);
+
+it('pauses only once for a server that keeps failing before its bridge, and then warns', async () => {
+  const { warnings, newServer, running, hasStored, skip } = await start();
+  const old = await running(WIDE);
+  for (const isFirst of [true, false]) {
+    await (await newServer()).call(NARROW);
+    await old.judge();
+    expect(await hasStored(NARROW)).toBe(isFirst);
+    skip(UNCLAIMED_MS);
+    await until(() => hasStored(WIDE));
+  }
+  expect([await old.row(), warnings]).toEqual([SHOWN, []]);
+  skip(HOUR_MS);
+  await old.caughtUp();
+  expect(warnings).toEqual([expect.stringContaining('has put them back')]);
+});
+
+it('puts nothing back that a new server has claimed since the old one has looked', async () => {
+  const { pool, warnings, written, newServer, running } = await start();
+  const old = await running(NARROW);
+  const next = await newServer();
+  const holding = old.holdNextChange();
+  await next.call(WIDE);
+  const release = await holding;
+  await next.startBridge();
+  const revisions = async () => (await pool.query('select revision from odradek.topics')).rows;
+  const before = await revisions();
+  release();
+  await old.caughtUp();
+  expect(await revisions()).toEqual(before);
+  expect([await old.row(), written, warnings]).toEqual([SHOWN, [HIDDEN, SHOWN], []]);
+});
+
+it('follows migrations with two servers, and calls after a stop, without a warning', async () => {
+  const { warnings, written, pool, newServer, running, migrate } = await start();
+  await postgres(pool).install();
+  await migrate(WIDE);
+  const both = [await newServer(), await newServer()];
+  for (const it of both) await it.startBridge();
+  for (const options of [NARROW, WIDE]) {
+    await migrate(options);
+    for (const it of both) await it.caughtUp();
+  }
+  for (const it of both) await it.stop();
+  for (const options of [NARROW, WIDE]) await (await running(options)).stop();
+  expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN, SHOWN]);
+  expect(warnings).toEqual([]);
+});
