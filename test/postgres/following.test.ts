@@ -996,6 +996,62 @@ it('reports the changes that wait in Postgres for another log', async () => {
   expect(await countOf('odradek.outbox')).toBe(0);
 });
 
+it('retires the log that a restore has replaced, but none that runs, and tells it if it returns', async () => {
+  const { pool, db, serve, countOf } = await start();
+  await using folder = await temporaryFolder();
+  const at = (name: string): string => join(folder.path, name);
+  await db.syncTable('orders', ALL);
+  await (await serve(at('original'))).stop();
+  for (const name of ['restored', 'staging']) cpSync(at('original'), at(name), { recursive: true });
+  await pool.query('delete from orders where id = 3');
+  const original = await serve(at('original'));
+  const restored = await serve(at('restored'));
+  expect(await restored.bridge.retireSilentLogs()).toEqual({ retired: 0, running: 1 });
+  await original.stop();
+  expect(await restored.bridge.retireSilentLogs()).toEqual({ retired: 0, running: 1 });
+
+  await pool.query(`delete from orders where id = 2;
+    select odradek.publish('team/1', 'news', null, '"private"', 'ann')`);
+  await restored.bridge.caughtUp();
+  expect(await restored.broker.eraseAuthor('ann')).toMatchObject({
+    isErased: false,
+    remaining: [{ until: expect.stringContaining('bridge.retireSilentLogs()') }],
+  });
+  await pool.query("update odradek.cursors set seen_at = seen_at - interval '150 seconds'");
+  expect(await restored.bridge.retireSilentLogs()).toEqual({ retired: 1, running: 0 });
+  expect(await restored.broker.eraseAuthor('ann')).toMatchObject({ isErased: true });
+  expect(await restored.broker.room('team/1').delete()).toEqual({ isErased: true });
+  expect(await countOf('odradek.outbox')).toBe(0);
+  expect(restored.logged.join()).not.toContain('away for too long');
+  await restored.stop();
+
+  // A further copy of the backup begins under the id of the original, and must not use up its error.
+  for (const name of ['staging', 'original']) {
+    const { rows, logged, stop } = await serve(at(name));
+    expect(await rows()).toEqual({ 1: 'open' });
+    expect(logged.join()).toContain('away for too long');
+    await stop();
+  }
+});
+
+it('asks the rules again in a retired log that has missed a recheck', async () => {
+  const { pool, db, serve } = await start();
+  await db.install();
+  const [cutOff, other] = [await serve(), await serve()];
+  const view = (await cutOff.broker.connectAs({ id: 'ann' })).room('team/1').rows(orders);
+  view.subscribe(() => {});
+  await cutOff.broker.room('team/1').publish(orders, { key: 'a', value: { status: 'open' } });
+  await until(() => view.get('a') !== undefined);
+  await cutOff.bridge.stop();
+  await pool.query("delete from members; select odradek.recheck('ann')");
+  await other.bridge.caughtUp();
+  await pool.query("update odradek.cursors set seen_at = seen_at - interval '150 seconds'");
+  await other.bridge.retireSilentLogs();
+  await pool.query('select odradek.purge()');
+  cutOff.bridge = db.bridge(cutOff.broker);
+  await until(() => view.getSnapshot().error !== undefined);
+});
+
 it('undoes a restore that has options which the log has never had, and lacks an audience', async () => {
   const { pool, db, serve } = await start();
   await db.install();

@@ -53,6 +53,14 @@ export interface BridgeStatus {
   readonly reconciliations: readonly Reconciliation[];
 }
 
+/** Counts the other logs of the database. */
+export interface RetiredLogs {
+  /** Those that this call has retired. */
+  readonly retired: number;
+  /** Those that Postgres has heard from in the last 150 s. Their changes still wait. */
+  readonly running: number;
+}
+
 /** A running bridge. Its methods answer for the whole log, on any server, and reject while Postgres cannot be reached. */
 export interface Bridge extends AsyncDisposable {
   status(): Promise<BridgeStatus>;
@@ -60,6 +68,11 @@ export interface Bridge extends AsyncDisposable {
   caughtUp(): Promise<void>;
   /** Makes the rooms equal their tables. Rejects if a table has a problem. */
   reconcile(options?: ReconcileOptions): Promise<Reconciliation[]>;
+  /**
+   * Makes Postgres keep no changes for the other logs that have been silent for 150 s, such as one that a restore has replaced.
+   * If one of them returns, it reconciles its tables, and logs an error because it lacks what was published.
+   */
+  retireSilentLogs(): Promise<RetiredLogs>;
   /** Gives its connection back. Call it before the broker stops and the pool ends. */
   stop(): Promise<void>;
 }

@@ -6,6 +6,7 @@ import type { Bridge, BridgeOptions, ReconcileOptions } from './api.ts';
 import { stopped } from './connection.ts';
 import { isPassing, startLifeCycle } from './life-cycle.ts';
 import { caughtUp, reconcile, type Request } from './requests.ts';
+import { retireSilentLogs } from './retirement.ts';
 import { statusOf } from './status.ts';
 import { Worker } from './worker.ts';
 
@@ -98,6 +99,7 @@ export function startBridge(
       checkOptions('reconcile', chosen, RECONCILE_OPTIONS);
       return ask((request) => reconcile(request, chosen));
     },
+    retireSilentLogs: () => ask(({ cursors }) => retireSilentLogs(cursors)),
     stop,
     [Symbol.asyncDispose]: stop,
   };

@@ -48,6 +48,8 @@ export interface Cursor {
   readonly report: Reconciliation | null;
 }
 
+type Witnessed = Pick<Cursor, 'topic' | 'witnesses'>;
+
 /** A result of `odradek.poll`. */
 export interface Polled {
   /** Null if there is nothing to collect. */
@@ -81,6 +83,7 @@ export class Cursors {
   readonly sql: ReservedConnection;
   readonly port: BridgePort;
   readonly log: SourceLog;
+  readonly id: string;
   readonly guard: OptionsGuard;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
@@ -96,7 +99,6 @@ export class Cursors {
   /** A subquery that locks its cursor of rechecks. */
   readonly lockedRechecks: string;
   readonly polling: string;
-  readonly #id: string;
   readonly #restarts: number;
   readonly #rulesRead: readonly string[] | undefined;
   /** The position of the last witness that the log had, by `TOPIC/PARTITION`. */
@@ -118,7 +120,7 @@ export class Cursors {
     this.port = port;
     this.log = log;
     this.guard = guard;
-    this.#id = id;
+    this.id = id;
     this.topics = [RECHECKS, ...port.app.topics.keys()];
     this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
     this.#rulesRead = rulesRead;
@@ -138,26 +140,29 @@ export class Cursors {
 
   /** As `args`, for some of the topics. */
   argsFor(topics: readonly string[]): string {
-    return `${literal(this.#id)}, ${texts(topics)}`;
+    return `${literal(this.id)}, ${texts(topics)}`;
   }
 
   /** A new log begins with what no other has. */
   async register(): Promise<void> {
+    await this.#prepareReturn();
     const lost = await this.sql.run<string[]>(
       bookkeeping(
+        // This locks the cursors, so that none is given up between the next statements.
+        this.updating('seen_at = now()'),
         `select to_json(topic)::text as answer from ${this.rows} as it where keeps = 'nothing' and topic <> ''`,
         this.requesting('the log was away for long', "keeps <> 'all'"),
-        this.updating("keeps = 'all', seen_at = now()"),
+        this.updating("keeps = 'all'", "keeps <> 'all'"),
         // A log without claims comes from release 0.3.0, whose reconciliations have left such rows open to other writes.
         this.requesting(
           'rows of format 1 have to be protected',
           `topic <> '' and generation > 0 and exists (select from odradek.adopted)
-           and exists (select from ${cursorOf(literal(this.#id), "''")} as it where it.report is null)`,
+           and exists (select from ${cursorOf(literal(this.id), "''")} as it where it.report is null)`,
         ),
         `insert into odradek.cursors (log, topic, position, reason)
-         select ${literal(this.#id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new'
+         select ${literal(this.id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new'
          from unnest(${texts(this.topics.toSorted())}) as name
-         where not exists ${cursorOf(literal(this.#id), 'name')} on conflict do nothing`,
+         where not exists ${cursorOf(literal(this.id), 'name')} on conflict do nothing`,
       ),
     );
     if (lost.length > 0)
@@ -165,6 +170,22 @@ export class Cursors {
         'this log was away for too long: it lacks what odradek.publish has sent to other logs meanwhile',
         { topics: lost.join() },
       );
+  }
+
+  /**
+   * For a log whose changes the database has stopped keeping. Only its next registration learns of that, so a copy must take an
+   * id of its own first. The rechecks that it has missed are made up for.
+   */
+  async #prepareReturn(): Promise<void> {
+    const cursors = await this.sql.run<Witnessed[]>(
+      bookkeeping(
+        `select json_build_object('topic', topic, 'witnesses', witnesses)::text as answer from ${this.rows} as it
+         where exists (select from ${this.rows} as it where keeps = 'nothing')`,
+      ),
+    );
+    if (cursors.length === 0) return;
+    await this.#verifyAll(cursors);
+    await this.port.recheck({});
   }
 
   /** Statements for `bookkeeping`. */
@@ -206,7 +227,7 @@ export class Cursors {
     if (this.hasLogRestarted) throw new CursorsOutdated('the log has changed');
     const last = new Map(witnesses.map((it) => [it.partition, this.#withPublished(topic, it)]));
     for (const it of last.values()) this.#verified.set(`${topic}/${it.partition}`, it.position);
-    return `select odradek.advance(${literal(this.#id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})`;
+    return `select odradek.advance(${literal(this.id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})`;
   }
 
   #withPublished(topic: string, witness: StoredWitness): StoredWitness {
@@ -220,7 +241,7 @@ export class Cursors {
     return changingCursors(
       `update odradek.cursors set requests = requests + 1, reason = ${literal(ALERTED)}`,
       cursorsOfTopic(literal(topic)),
-      `log <> ${literal(this.#id)}
+      `log <> ${literal(this.id)}
        and generation >= requests + (select generation from odradek.topics where topic = ${literal(topic)})`,
     );
   }
@@ -266,11 +287,15 @@ export class Cursors {
     await this.storeDueTimes(polled);
     if (polled.cursors.some(({ topic, change }) => topic === RECHECKS && change === null))
       await this.log.endSilentHold();
-    for (const { topic, witnesses } of polled.cursors)
+    await this.#verifyAll(polled.cursors);
+    return polled;
+  }
+
+  async #verifyAll(cursors: readonly Witnessed[]): Promise<void> {
+    for (const { topic, witnesses } of cursors)
       for (const witness of Object.values(witnesses))
         if (this.#verified.get(`${topic}/${witness.partition}`) !== witness.position)
-          await this.#verify(topic, witness, polled);
-    return polled;
+          await this.#verify(topic, witness, cursors);
   }
 
   /**
@@ -297,22 +322,26 @@ export class Cursors {
   async #hasNewId(): Promise<boolean> {
     const nowMs = this.port.clock.monotonicMs();
     if (nowMs - this.#idAskedMs < ID_MS) return false;
-    if ((await this.log.id()) !== this.#id) return true;
+    if ((await this.log.id()) !== this.id) return true;
     this.#idAskedMs = nowMs;
     return false;
   }
 
   /** A log that is behind its cursors may be a copy of one that goes on using them. So it takes a new id. */
-  async #verify(topic: string, witness: StoredWitness, polled: Polled): Promise<void> {
+  async #verify(
+    topic: string,
+    witness: StoredWitness,
+    cursors: readonly Witnessed[],
+  ): Promise<void> {
     const { partition, room, position } = witness;
     if (!(await this.log.hasWritten(topic, witness))) {
       // The cursors of the new id have no witnesses, so nobody could find this out later.
-      await this.#reportLostPublished(polled);
-      const id = await this.log.id(this.#id);
+      await this.#reportLostPublished(cursors);
+      const id = await this.log.id(this.id);
       this.#idAskedMs = -Infinity;
       await this.sql.run(
         bookkeeping(
-          `insert into odradek.cursors (log, topic, position, reason) select ${literal(id)}, topic, position, 'the log may have been restored'
+          `insert into odradek.cursors (log, topic, position, keeps, reason) select ${literal(id)}, topic, position, keeps, 'the log may have been restored'
            from ${this.rows} as it where not exists ${cursorOf(literal(id), 'it.topic')} order by topic on conflict do nothing`,
         ),
       );
@@ -328,7 +357,7 @@ export class Cursors {
   }
 
   /** Logs one error for each topic, with its last lost change. */
-  async #reportLostPublished({ cursors }: Polled): Promise<void> {
+  async #reportLostPublished(cursors: readonly Witnessed[]): Promise<void> {
     const { clock, logger } = this.port;
     for (const { topic, witnesses } of cursors) {
       const lost: Witness[] = [];

@@ -17,7 +17,7 @@ const COUNTED_MAX = 1000;
 const ERASED_REASON = '"reason":"its reason was erased"}';
 
 const UNTIL_RELAYED =
-  'every log has got the changes that wait in odradek.changes and odradek.outbox, and you erase again';
+  'every log has got the changes that wait in odradek.changes and odradek.outbox, and you erase again. If a log is gone for good, such as one that a restore has replaced, call bridge.retireSilentLogs() first';
 const UNTIL_DELETED =
   "you delete the published changes without an author from odradek.rejected, because they may be the user's";
 

@@ -1,7 +1,8 @@
 /** What the database does when a call of `syncTable` or a migration sets options, unlike when a bridge plans them again. */
 
-/** A condition on a row of `odradek.cursors`. A running bridge renews its cursors every minute. */
-export const IS_RUNNING = "holder is not null and seen_at > now() - interval '150 seconds'";
+/** Conditions on a row of `odradek.cursors`. A running bridge renews its cursors every minute. */
+export const IS_HEARD = "seen_at > now() - interval '150 seconds'";
+export const IS_RUNNING: string = `holder is not null and ${IS_HEARD}`;
 
 export const NOW_MS = '(1000 * extract(epoch from clock_timestamp()))::float8';
 
