@@ -309,9 +309,12 @@ describe(`what ${HIDING} remembers of options`, () => {
   });
 
   it('keeps a script from showing a hidden column, and from lifting a limit', async () => {
-    const { valuesIn } = await openStaff();
+    const { pool, valuesIn } = await openStaff();
     const script = postgres(connect('owner'));
     for (const options of WIDER) await script.syncTable('staff', options);
+    // The bridge would first wait for a server to claim these calls.
+    await pool.query(`update odradek.audiences set options = options || jsonb_build_object('setAtMs', (options ->> 'setAtMs')::float8 - 10000)
+      where (options ->> 'setAtMs')::float8 > 1000 * extract(epoch from now()) - 10000`);
     expect(await valuesIn('names')).toEqual([{ name: 'ann' }]);
     expect(await valuesIn('phones')).toEqual([{ phone: '555' }]);
   });

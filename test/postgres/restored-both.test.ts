@@ -7,9 +7,9 @@ import { postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic, type RefusedWrite } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { openRooms } from '../../packages/node/src/entries/app.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
+import { open } from '../rooms/devices/stage.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import {
@@ -71,7 +71,7 @@ it('repeats an accepted call, and puts no pending secret into a row that is publ
   cpSync(at('log'), at('backup'), { recursive: true });
   await run('pg_dump', '-Fc', '-f', at('dump'), server.urlOf());
   const lost = await serve(at('log'));
-  await using rooms = await openRooms({
+  await using rooms = await open({
     name: 'notes',
     user: 'bob',
     url: `ws://127.0.0.1:${httpPort}/bus`,
