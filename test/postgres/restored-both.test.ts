@@ -1,4 +1,4 @@
-/** Tests what becomes of the calls of a page when Postgres and the log are both restored. */
+/** Tests what becomes of the calls of a page when a restore of Postgres, mostly with the log, makes a private row public again. */
 import { execFile } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { postgres } from '@odradek/postgres';
 import { defineApp, mutation, topic, type RefusedWrite } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
+import { backUpBroker, restoreBroker } from '../../packages/node/src/backup.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
 import { open } from '../rooms/devices/stage.ts';
@@ -22,6 +23,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const notes = topic('notes', { keep: 'latest' });
+const posters = topic('posters', { keep: 'latest' });
 const write = mutation('write', {
   topic: notes,
   args: z.tuple([z.string(), z.string()]),
@@ -35,26 +37,44 @@ afterAll(() => server[Symbol.asyncDispose]());
 const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
 
-it('repeats an accepted call, and puts no pending secret into a row that is public again', async () => {
+let databases = 0;
+
+/** Makes both backups, and opens a page that shows two rooms. The id `shout` publishes its text to everyone. */
+async function start() {
   const folder = await temporaryFolder();
   onTestFinished(async () => folder[Symbol.asyncDispose]());
   const at = (name: string): string => join(folder.path, name);
   const httpPort = await freePort();
-  const pool = poolOf(server.urlOf());
+  const database = `restored_${databases++}`;
+  await run('psql', '-c', `create database ${database}`, server.urlOf());
+  const url = server.urlOf(database);
+  const pool = poolOf(url);
   onTestFinished(() => pool.end());
-  await pool.query(`create table notes (id text primary key, readers text, text text);
-    insert into notes values ('plan', 'all', ''), ('menu', 'all', '')`);
+  await pool.query(`create table notes (id text primary key, readers text, text text, is_posted boolean);
+    insert into notes values ('plan', 'all', '', false), ('menu', 'all', '', false),
+      ('offer', 'board', '', true), ('agenda', 'board', '', false)`);
   const db = postgres(pool);
+  const value = 'to_jsonb(text)';
+  await db.syncTable('notes', { topic: notes, room: "'notes/' || readers", value });
   await db.syncTable('notes', {
-    topic: notes,
-    room: "'notes/' || readers",
-    value: 'to_jsonb(text)',
+    topic: posters,
+    room: "'notes/all'",
+    value: `case when is_posted then ${value} end`,
+  });
+  // This audience shows nothing that a call changes.
+  await db.syncTable('notes', {
+    topic: posters,
+    name: 'ids',
+    room: "'notes/index'",
+    value: 'to_jsonb(id)',
   });
   const writeInSql = db.mutation(write, async (tx, args) => {
     await tx.query('update notes set text = $2 where id = $1', args);
+    if (args[0] === 'shout')
+      await tx.query("select odradek.publish('notes/all', 'notes', $1, to_jsonb($2::text))", args);
   });
   const app = defineApp({
-    topics: [notes],
+    topics: [notes, posters],
     authenticate: () => ({ id: 'bob' }),
     rooms: { 'notes/:readers': { read: () => true, mutations: [writeInSql] } },
   });
@@ -64,38 +84,89 @@ it('repeats an accepted call, and puts no pending secret into a row that is publ
     const stop = (): Promise<void> => bridge.stop().then(() => broker.stop());
     onTestFinished(stop);
     await bridge.caughtUp();
-    return { broker, bridge, stop };
+    return { bridge, stop };
   }
 
   await (await serve(at('log'))).stop();
-  cpSync(at('log'), at('backup'), { recursive: true });
-  await run('pg_dump', '-Fc', '-f', at('dump'), server.urlOf());
+  cpSync(at('log'), at('copy'), { recursive: true });
+  await backUpBroker(at('log'), at('backup'));
+  await run('pg_dump', '-Fc', '-f', at('dump'), url);
   const lost = await serve(at('log'));
-  await using rooms = await open({
+  const rooms = await open({
     name: 'notes',
     user: 'bob',
     url: `ws://127.0.0.1:${httpPort}/bus`,
     storage: fileStorage(at('device')),
   });
+  onTestFinished(() => rooms[Symbol.asyncDispose]());
   const refused: RefusedWrite[] = [];
   rooms.onRefused((it) => refused.push(it));
-  const ofAll = rooms.room('notes/all').rows(notes);
+  const ofAll = rooms.room('notes/all').rows(posters);
   const ofBoard = rooms.room('notes/board').rows(notes);
   for (const rows of [ofAll, ofBoard]) rows.subscribe(() => {});
-  await pool.query("update notes set readers = 'board' where id = 'plan'");
-  await until(() => ofBoard.get('plan') !== undefined && ofAll.get('menu') !== undefined);
-  await (await rooms.room('notes/all').mutate(write, ['menu', 'soup'])).settled();
-  await lost.stop();
-  const pending = await rooms.room('notes/board').mutate(write, ['plan', 'secret']);
+  await until(() => ofAll.get('offer') !== undefined && ofBoard.get('offer') !== undefined);
+  return {
+    ...{ pool, lost, ofAll, ofBoard },
+    call: (readers: string, id: string, text: string) =>
+      rooms.room(`notes/${readers}`).mutate(write, [id, text]),
+    /** Restores Postgres, and starts the servers with this log. */
+    async restore(log: 'copy' | 'backup' | 'log'): Promise<void> {
+      await run('pg_restore', '--clean', '-d', url, at('dump'));
+      if (log === 'backup') await restoreBroker(at('backup'), at('log'), { mayReplace: true });
+      await serve(at(log === 'copy' ? 'copy' : 'log'));
+      rooms.resume();
+    },
+    /** Waits until each of so many calls is refused or in the table. */
+    async outcomeOf(count: number) {
+      const texts = async (): Promise<string[]> =>
+        (await pool.query("select text from notes where text <> '' order by 1")).rows.map(
+          ({ text }) => text,
+        );
+      await until(async () => refused.length + (await texts()).length >= count);
+      const refusals = refused.map((it) => `${it.errorName} ${(it.value as string[])[1]}`);
+      return { texts: await texts(), refusals: refusals.toSorted() };
+    },
+  };
+}
 
-  await run('pg_restore', '--clean', '-d', server.urlOf(), at('dump'));
-  const { broker, bridge } = await serve(at('backup'));
-  rooms.resume();
-  await pending.settled();
-  const publicText = async (id: string): Promise<unknown> =>
-    (await broker.room('notes/all').get(notes, id))?.value;
-  await until(async () => (await publicText('menu')) === 'soup');
-  await bridge.caughtUp();
-  expect(await publicText('plan')).toBe('');
-  expect(refused).toMatchObject([{ errorName: 'Superseded', value: ['plan', 'secret'] }]);
+it('repeats an accepted call, and puts no secret into a row that is public again', async () => {
+  const { pool, lost, ofBoard, call, restore, outcomeOf } = await start();
+  await pool.query("update notes set readers = 'board', is_posted = false where id <> 'menu'");
+  await until(() => ofBoard.get('plan') !== undefined);
+  for (const [readers, id, text] of [
+    ['all', 'menu', 'soup'],
+    ['board', 'plan', 'moved'],
+    ['board', 'offer', 'unposted'],
+    ['board', 'shout', 'published'],
+    ['board', 'agenda', 'budget'],
+  ] as const)
+    expect(await (await call(readers, id, text)).settled()).toMatchObject({ state: 'sent' });
+  await lost.stop();
+  await call('board', 'plan', 'pending');
+  await restore('copy');
+  expect(await outcomeOf(6)).toEqual({
+    texts: ['budget', 'soup'],
+    refusals: ['moved', 'pending', 'published', 'unposted'].map((it) => `Superseded ${it}`),
+  });
 });
+
+it.each([
+  ['Postgres and the log', 'backup'],
+  ['Postgres alone', 'log'],
+] as const)(
+  'confines the pending calls of a tab that had seen the loss in another room, after a restore of %s',
+  async (_, log) => {
+    const { pool, lost, ofAll, call, restore, outcomeOf } = await start();
+    await pool.query('update notes set is_posted = false');
+    await until(() => ofAll.get('offer') === undefined);
+    await lost.stop();
+    await call('board', 'offer', 'in a shown room');
+    await call('desk', 'offer', 'in another room');
+    await call('board', 'agenda', 'budget');
+    await restore(log);
+    expect(await outcomeOf(3)).toEqual({
+      texts: ['budget'],
+      refusals: ['Superseded in a shown room', 'Superseded in another room'],
+    });
+  },
+);

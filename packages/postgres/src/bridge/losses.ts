@@ -1,6 +1,6 @@
 /**
  * Tells a restore of the database from a restart: only after a restore does the log have a position that the database has never given.
- * Calls that pages had made on the lost state are then refused. So only topics with mutations in a database are examined.
+ * Calls that pages had made on the lost state are then refused or confined. So only an app with mutations in a database is examined.
  */
 import type { BridgePort, FoundLoss, SourceLog } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
@@ -33,6 +33,16 @@ function topicsWithCalls({ app }: BridgePort): Set<string> {
   return new Set(all.filter((it) => it.runOutside).map((it) => it.topic.name));
 }
 
+/** A call can change the rows of any synced topic, not only of its own. */
+async function examinedTopics({ sql, port }: Cursors): Promise<Set<string>> {
+  const withCalls = topicsWithCalls(port);
+  if (withCalls.size === 0) return withCalls;
+  const [synced] = await sql.run<[string[]]>(
+    bookkeeping('select to_json(array(select topic from odradek.audiences))::text as answer'),
+  );
+  return new Set([...withCalls, ...synced.filter((it) => port.app.topics.has(it))]);
+}
+
 /** What the database knows of a topic in this log. */
 interface Known {
   /** The last position that the cursor names. */
@@ -60,10 +70,10 @@ const hasGiven = (topic: string, position: number, { mayBeBehind }: Known): stri
 
 /** To be called for a new incarnation of the database, before the bridge collects or writes. */
 export async function findLoss(cursors: Cursors): Promise<FoundLoss | undefined> {
-  const { sql, port, log } = cursors;
+  const { sql, log } = cursors;
   const topics: string[] = [];
   let fromMs = Infinity;
-  for (const topic of topicsWithCalls(port)) {
+  for (const topic of await examinedTopics(cursors)) {
     const [known = { position: 0, mayBeBehind: false }] = await sql.run<[Known?]>(
       bookkeeping(knownOf(cursors, topic)),
     );

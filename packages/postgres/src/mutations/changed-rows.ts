@@ -5,6 +5,7 @@ import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import { select } from '../tables/catalog.ts';
 import { SOURCES } from '../tables/fingerprint.ts';
+import { UNFOLLOWED_RESULT, UNFOLLOWED_TABLE } from '../tables/planner.ts';
 
 /** While more changes than this wait for a bridge, a call that has to know them waits, too. */
 const WAITING_MAX = 10_000;
@@ -35,10 +36,21 @@ const isIn = (topic: string, key: string, tables: readonly string[]): string =>
 export const audiencesOf = (tables: readonly string[]): string =>
   `select * from odradek.audiences where ${isIn('topic', 'name', tables)}`;
 
+/** An SQL condition. While it holds, the triggers add no notes. */
+export const ARE_NOTES_FULL =
+  "pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit')";
+
+/** An SQL expression for a warning that a row of these audiences can change without a note, and so without any check. */
+export const blindSpotOf = (audiences: string): string => `(
+  select min(table_name || ': ' || warning)
+  from (${audiences}) as audience, jsonb_array_elements_text(options -> 'warnings') as warning
+  where starts_with(warning, ${literal(UNFOLLOWED_RESULT)}) or starts_with(warning, ${literal(UNFOLLOWED_TABLE)}))`;
+
+/** Without `tables`, it covers all audiences. */
 export const notedIn = (
   sql: Queryable,
   notes: string,
-  tables: readonly string[],
+  tables?: readonly string[],
 ): Promise<Noted[]> =>
   select<Noted>(
     sql,
@@ -53,7 +65,7 @@ export const notedIn = (
      ) as noted, lateral (
        select exists (select from ${SOURCES} where source.tag = noted.tag and source.name = audience.options ->> 'table')
      ) as origin (is_direct)
-     where ${isIn('audience.topic', 'audience.name', tables)}`,
+     where ${tables ? isIn('audience.topic', 'audience.name', tables) : 'true'}`,
   );
 
 /** The rows as this connection sees them, each with its id. One that is in no room is left out. */

@@ -4,13 +4,14 @@
  */
 import { failureOf, keyInTable } from '@odradek/rooms/bridges';
 import type { CreatedRows, OrphanCheck, OutsideCall } from '@odradek/rooms/bridges';
-import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
+import { inTransaction, type Pool, type Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
-import { UNFOLLOWED_RESULT, UNFOLLOWED_TABLE } from '../tables/planner.ts';
 import { restoringRole, type Opened, type Refused } from './call-record.ts';
 import {
+  ARE_NOTES_FULL,
   OWN_NOTES,
   audiencesOf,
+  blindSpotOf,
   namingAuthor,
   notedIn,
   publishedBy,
@@ -89,12 +90,6 @@ interface SyncedParents {
   readonly blindSpot: string | null;
 }
 
-/** A warning that a parent can appear without a note, and so without any check. */
-const blindSpotOf = (parents: readonly string[]): string => `(
-  select min(table_name || ': ' || warning)
-  from (${audiencesOf(parents)}) as audience, jsonb_array_elements_text(options -> 'warnings') as warning
-  where starts_with(warning, ${literal(UNFOLLOWED_RESULT)}) or starts_with(warning, ${literal(UNFOLLOWED_TABLE)}))`;
-
 /**
  * Resolves with undefined if no parent is synced, and rejects if notes may be missing. It also ends a role that the
  * function has set, which may not read the schema. And it makes the user the author of published parents, so that a bridge
@@ -106,8 +101,8 @@ async function syncedParentsOf(
 ): Promise<SyncedParents | undefined> {
   const results: unknown = await sql.query(`${restoringRole(opened)};
     ${namingAuthor(call.user.id, check.parents)};
-    select pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit') as "isFull",
-      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(check.parents)} as "blindSpot"
+    select ${ARE_NOTES_FULL} as "isFull",
+      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(audiencesOf(check.parents))} as "blindSpot"
     where exists (${audiencesOf(check.parents)})`);
   const [row] = (results as { rows: SyncedParents[] }[]).at(-1)!.rows;
   if (row?.blindSpot) {

@@ -7,6 +7,7 @@ import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
 import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
 import type { Answer, Opened, Verdict } from './call-record.ts';
+import { refusalOfEscape } from './confined-calls.ts';
 import { refusalOfAdoption } from './created-parents.ts';
 import { checkIsolation, type SqlMutationOptions } from './options.ts';
 import { ParentLocks } from './parent-locks.ts';
@@ -85,14 +86,15 @@ export function outsideFunctionOf<Args>(
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
         if (runs > OPTIMISTIC_RUNS) await locks.takeAgain();
-        const refusal = givenUpFor
+        const terms = givenUpFor
           ? failureOf(name, givenUpFor)
           : await call.whyUndone?.(opened.incarnation);
-        let verdict = refusal ?? (await decide(call, sql, opened));
-        if (orphans !== undefined && !('reason' in verdict)) {
-          const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
+        let verdict = terms && 'reason' in terms ? terms : await decide(call, sql, opened);
+        const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
+        if (terms && 'allows' in terms && !('reason' in verdict))
+          verdict = (await refusalOfEscape(open, terms)) ?? verdict;
+        if (orphans !== undefined && !('reason' in verdict))
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;
-        }
         await commitCall(sql, call, opened, verdict);
         if ('reason' in verdict) return verdict;
         onCommit();

@@ -33,6 +33,12 @@ export interface OrphanCheck {
   refusalOf(created: CreatedRows): Promise<DraftRefused | undefined>;
 }
 
+/** The terms on which a call may run if a restore may have taken back rows that its user had seen. */
+export interface Confinement {
+  /** Whether the call may put a value there. */
+  allows(place: { readonly room: string; readonly topic: string }): boolean;
+}
+
 /** A call of a mutation in a database, as a room server makes it. */
 export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   /**
@@ -44,9 +50,11 @@ export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   readonly follows?: number | undefined;
   /**
    * Set if a page calls. The database asks it in the call's transaction, and a refusal takes the place of the function.
-   * `incarnation` is as in `SourceLog.noteIncarnation`. Rejects if the call has to wait.
+   * It checks a confinement before the commit. `incarnation` is as in `SourceLog.noteIncarnation`. Rejects if the call has to wait.
    */
-  readonly whyUndone?: ((incarnation: string) => Promise<DraftRefused | undefined>) | undefined;
+  readonly whyUndone?:
+    | ((incarnation: string) => Promise<DraftRefused | Confinement | undefined>)
+    | undefined;
   /** Set if a user calls, and the app has a `childOf`. */
   readonly orphans?: OrphanCheck | undefined;
 }

@@ -21,6 +21,7 @@ async function start(hasView = false) {
   /** What a repeated call is told, by its sequence. */
   const relayed = new Map<number, { result: undefined; hasPublished: boolean }>();
   const database = { calls: new Set<number>(), source: 'db', isDown: false, questions: 0 };
+  const confined: number[] = [];
   let call: OutsideCall<unknown> | undefined;
   let position = 0;
   let incarnation = '';
@@ -28,8 +29,9 @@ async function start(hasView = false) {
     ...add,
     async runOutside(it) {
       if (relayed.has(it.sequence)) return { relayed: relayed.get(it.sequence)! };
-      const refusal = await (it as GuardedOutsideCall<unknown>).whyUndone?.(incarnation);
-      if (refusal) return refusal;
+      const terms = await (it as GuardedOutsideCall<unknown>).whyUndone?.(incarnation);
+      if (terms && 'reason' in terms) return terms;
+      if (terms) confined.push(it.sequence);
       call = it;
       database.calls.add(it.sequence);
       return {};
@@ -61,7 +63,7 @@ async function start(hasView = false) {
   front.onRefused((write) => refused.push(write));
   await page.lead();
   return {
-    ...{ world, database, page, front, room, refused, restart, outside, relayed },
+    ...{ world, database, page, front, room, refused, restart, outside, relayed, confined },
     lose: () => restart({ topics: ['cards'], fromMs: 0 }),
     mend: () => world.result(log().noteMended(incarnation)).then(() => world.wait(RECOVERY_MS)),
     comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
@@ -222,6 +224,30 @@ it.each([
     await restart();
     await commit('fresh');
     expect(refused).toHaveLength(1);
+  },
+);
+
+it.each([
+  { isRestored: true, hasRestarted: true, count: 1 },
+  { isRestored: true, hasRestarted: false, count: 0 },
+  { isRestored: false, hasRestarted: true, count: 0 },
+])(
+  'confines a pending call only if the log (restored: $isRestored) and the database (restarted: $hasRestarted) may have gone back',
+  async ({ isRestored, hasRestarted, count }) => {
+    const { world, database, page, room, confined, commit, comeBack, restart } = await start();
+    room.rows(cards).subscribe(() => {});
+    await commit('kept', undefined, undefined, true);
+    const restore = await backUp(world, { isNoted: true });
+    await world.wait(RECOVERY_MS);
+    page.setOffline(true);
+    await world.result(room.mutate(add, 'pending'));
+    await world.wait(RECOVERY_MS);
+    if (isRestored) await restore();
+    if (hasRestarted) await restart();
+    await commit('pending', undefined, comeBack);
+    await world.wait(RECOVERY_MS);
+    await commit('fresh');
+    expect([database.calls.size, confined.length]).toEqual([3, count]);
   },
 );
 

@@ -7,7 +7,6 @@ import { QUERY_OPTIONS } from '../../queries/option-tables.ts';
 import type * as api from '../api.ts';
 import type { FilesHook } from '../files/hook.ts';
 import { FOLLOW_OPTIONS, MESSAGE_OPTIONS, TIMELINE_OPTIONS } from '../option-tables.ts';
-import { boundOf } from '../undone.ts';
 import { FollowLoop, lastOf } from './follow.ts';
 import { LazyStore } from './lazy-store.ts';
 import type { Activity, RoomContext } from './lazy-store.ts';
@@ -250,10 +249,7 @@ export class FrontRoom implements api.Room {
 
   #write(topic: AnyTopic, encoded: MaybePromise<Encoded>, isCall = false): Promise<api.RoomWrite> {
     const place = this.#placeIn(topic);
-    const states = isCall ? [...this.front.shownOffsets.reachedIn(place)] : [];
-    const [last] = states.sort((a, b) => boundOf(b) - boundOf(a) || b.offset - a.offset);
-    const shown = last && { origin: `[${boundOf(last)},${last.offset}]` };
-    const ofCall = isCall && { defaults: [], ...shown };
+    const ofCall = isCall && { defaults: [], ...this.front.shownOffsets.originIn(place) };
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...ofCall, ...content })),
       isCall,

@@ -72,6 +72,14 @@ export class ShownOffsets {
     return this.#reached.get(laneKeyOf(lane)) ?? [];
   }
 
+  /** For a call (wire/seen.ts). If the tab has shown nothing of the lane, it tells when it has last heard of any other. */
+  originIn(lane: Lane): { origin: string } | undefined {
+    const own = this.#reached.get(laneKeyOf(lane));
+    const states = own ? [...own] : [...this.#reached.values()].flat();
+    const [last] = states.sort((a, b) => boundOf(b) - boundOf(a) || b.offset - a.offset);
+    return last && { origin: `[${boundOf(last)}${own ? `,${last.offset}` : ''}]` };
+  }
+
   /** The latest state by its time, if the lane has a view. */
   viewedIn(lane: Lane): Reached | undefined {
     return this.#viewed.get(laneKeyOf(lane));

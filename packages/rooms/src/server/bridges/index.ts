@@ -2,6 +2,7 @@ export type { OutsideCall, OutsideFunction } from '../../mutations/api.ts';
 export type { AcceptedCall, CallRecords } from '../../mutations/call-records.ts';
 export { failureOf, refusalIn } from '../../mutations/draft.ts';
 export type {
+  Confinement,
   CreatedRows,
   GuardedOutsideCall,
   OrphanCheck,

@@ -313,7 +313,7 @@ export class CallRunner {
         whyUndone:
           write &&
           ((incarnation) =>
-            whyUndone(this.#services.logs, this.#partition, write, this.#arrival, incarnation)),
+            whyUndone(this.#services, this.#partition, write, this.#arrival, incarnation)),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };
@@ -376,7 +376,9 @@ export class CallRunner {
   #refusal(room: string, { errorName, reason, cause }: DraftRefused): Refused {
     if (cause !== undefined)
       this.#services.warnings.warn(
-        'a mutation has thrown, so its call is refused',
+        errorName === 'Superseded'
+          ? 'a call from before a restore is refused'
+          : 'a mutation has thrown, so its call is refused',
         { mutation: this.mutation.name, room, error: cause },
         this.mutation.name,
       );

@@ -1,12 +1,16 @@
 /**
  * A call in a database must not run on rows that a restore has taken back behind what its user had seen. Nobody knows which
- * rows its statements depend on, so any loss in its topic counts.
+ * rows its statements depend on, so any loss in its topic counts. If a loss is only possible, or is in another topic, the call
+ * is *confined*: it may run, but must show nothing outside the room in which it was made.
  */
+import type { Confinement } from '../../../mutations/outside-call.ts';
 import { SECOND_MS, noteOf } from '../../log/database-losses.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
-import type { RoomLogs } from '../../log/room-logs.ts';
+import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
 import type { Refused } from '../../log/writes/write.ts';
+import { hasViews } from '../../readers/queries/query-names.ts';
+import type { Services } from '../../services.ts';
 import { seenBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
 
@@ -28,17 +32,25 @@ function shownIn({ origin }: SentWrite): [boundMs?: number, offset?: number] {
   return isValid ? (String(origin).slice(1, -1).split(',').map(Number) as [number, number?]) : [];
 }
 
+/** A view may hide a row by a change that is lost. Only for its own topic does a call tell what its tab had shown. */
+const confinementOf = ({ app }: Services, write: SentWrite): Confinement => ({
+  allows: ({ room, topic }) =>
+    room === write.room && (topic === write.topic || !hasViews(app, room, topic)),
+});
+
 /** `incarnation` is that of the database in which the call is about to run. Rejects if the call has to wait. */
 export async function whyUndone(
-  logs: RoomLogs,
+  services: Services,
   partition: FollowedPartition,
   write: SentWrite,
   { atMs, proofCount }: Arrival,
   incarnation: string,
-): Promise<Refused | undefined> {
+): Promise<Refused | Confinement | undefined> {
   const seen = typeof write.origin === 'string' ? seenBy(write) : undefined;
   const [boundMs, offset] = seen ? [seen[1], seen[0]] : shownIn(write);
-  const note = await noteOf(logs, incarnation);
+  const note = await noteOf(services.logs, incarnation);
+  // An accepted call gets here only if the database has lost it.
+  let isConfined = write.acceptedMs !== undefined;
   for (const loss of note?.losses ?? []) {
     const { topics, fromMs, foundMs, mendedMs = Infinity } = loss;
     // A page that says nothing had made the call by the time of its arrival.
@@ -47,11 +59,17 @@ export async function whyUndone(
         ? atMs >= fromMs && atMs < foundMs
         : boundMs + SECOND_MS > fromMs && boundMs < mendedMs;
     if (isAffected && topics.includes(write.topic)) return UNDONE;
+    isConfined ||= isAffected;
   }
-  if (boundMs === undefined || offset === undefined) return undefined;
-  // If the log has gone back too, it cannot tell what the database has lost. One that has run without a break has lost nothing.
-  const hasRunSince = note !== undefined && (note.restartedMs ?? note.sinceMs) < boundMs;
-  // Pages repeat their accepted calls after such a restore, and most of them were made on the lost effects of others.
-  if (!seen && (hasRunSince || write.acceptedMs !== undefined)) return undefined;
-  return (await isUndoneUpTo({ partition, proofCount, boundMs }, offset)) ? UNDONE : undefined;
+  if (boundMs !== undefined) {
+    // If the log has gone back too, it cannot tell what the database has lost. One that has run without a break has lost nothing.
+    const hasRunSince = note !== undefined && (note.restartedMs ?? note.sinceMs) < boundMs;
+    // Pages repeat their accepted calls after such a restore, and most of them were made on the lost effects of others.
+    const needsItsState = seen !== undefined || (!hasRunSince && write.acceptedMs === undefined);
+    const claimed = { partition, proofCount, boundMs };
+    if (needsItsState && offset !== undefined && (await isUndoneUpTo(claimed, offset)))
+      return UNDONE;
+    isConfined ||= !hasRunSince && (await restoredMsOf(partition)) > boundMs;
+  }
+  return isConfined ? confinementOf(services, write) : undefined;
 }

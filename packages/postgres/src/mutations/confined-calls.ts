@@ -1,0 +1,91 @@
+/**
+ * Keeps a call from showing anything outside its room if a restore may have undone a change that had made its rows private. The
+ * room server decides which calls are confined in this way (admission/mutations/undone-calls.ts of the rooms).
+ */
+import type { Confinement } from '@odradek/rooms/bridges';
+import type { Queryable } from '../pool.ts';
+import { select } from '../tables/catalog.ts';
+import { restoringRole, type Refused } from './call-record.ts';
+import { ARE_NOTES_FULL, OWN_NOTES, blindSpotOf, notedIn, type Noted } from './changed-rows.ts';
+import type { OpenCall } from './created-parents.ts';
+import { isSqlError, refusalOf } from './sql-errors.ts';
+
+interface Place {
+  readonly room: string;
+  readonly topic: string;
+  /** Set if an expression fails on a row, whose room is then unknown. */
+  readonly problem: string | null;
+}
+
+/** A page gets only the reason, and the server's log gets the details. */
+const escaping = (details: string): Refused => ({
+  errorName: 'Superseded',
+  reason: 'this call was made before a restore, and might now show its changes outside its room',
+  cause: new Error(details),
+});
+
+/** Resolves with undefined if the call may commit. Rejects if it has to wait. */
+export async function refusalOfEscape(
+  open: OpenCall,
+  confinement: Confinement,
+): Promise<Refused | undefined> {
+  try {
+    const details = await findEscape(open, confinement);
+    return details === undefined ? undefined : escaping(details);
+  } catch (error) {
+    if (isSqlError(error)) return refusalOf(open.name, error);
+    throw error;
+  }
+}
+
+async function findEscape(
+  { sql, opened }: OpenCall,
+  confinement: Confinement,
+): Promise<string | undefined> {
+  // A role that the function has set may not read the schema.
+  await sql.query(restoringRole(opened));
+  const [notes] = await select<{ areFull: boolean | null; blindSpot: string | null }>(
+    sql,
+    `select ${ARE_NOTES_FULL} as "areFull", coalesce(
+       (select min(table_name || ': ' || problem) from odradek.audiences),
+       ${blindSpotOf('select * from odradek.audiences')}
+     ) as "blindSpot"`,
+  );
+  if (notes!.blindSpot !== null) return `its changes cannot be traced in ${notes!.blindSpot}`;
+  if (notes!.areFull) throw new Error('the triggers note no changes until a bridge has caught up');
+
+  const places = [await publishedPlaces(sql)];
+  for (const noted of await notedIn(sql, OWN_NOTES)) {
+    if (noted.ids === null) return `it may have changed any row of ${noted.table}`;
+    places.push(await changedPlaces(sql, noted));
+  }
+  const outside = places.flat().find((it) => it.problem !== null || !confinement.allows(it));
+  if (outside === undefined) return undefined;
+  // The text of a problem may quote the row.
+  return outside.problem === null
+    ? `it would put a value into the topic ${outside.topic} of the room ${outside.room}`
+    : `an expression of syncTable fails on a row that it has changed in the topic ${outside.topic}`;
+}
+
+/** A recheck has no topic. */
+const publishedPlaces = (sql: Queryable): Promise<Place[]> =>
+  select(
+    sql,
+    `select distinct room, topic, null as problem from odradek.changes
+     where transaction = pg_current_xact_id() and topic <> '' and value is not null`,
+  );
+
+/** A value that its room has been shown already reveals nothing. The digest is that of `odradek.refresh`. */
+const changedPlaces = (sql: Queryable, { audience, ids }: Noted): Promise<Place[]> =>
+  select(
+    sql,
+    `select distinct it.room, topic, it.problem
+     from odradek.audiences as audience, odradek.evaluate(audience, $2::text[]) as it
+     where audience.id = $1 and not exists (
+       select from odradek.shown
+       where shown.audience = $1 and shown.id = it.id collate "C" and shown.room = it.room collate "C"
+         and shown.key = it.key collate "C" and digest = hashtextextended(it.value collate "C", audience.version)
+       offset 0
+     )`,
+    [audience, ids],
+  );
