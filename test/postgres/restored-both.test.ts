@@ -40,7 +40,7 @@ const run = (program: string, ...args: string[]): Promise<unknown> =>
 let databases = 0;
 
 /** Makes both backups, and opens a page that shows two rooms. The id `shout` publishes its text to everyone. */
-async function start() {
+async function start(indexed = 'to_jsonb(id)') {
   const folder = await temporaryFolder();
   onTestFinished(async () => folder[Symbol.asyncDispose]());
   const at = (name: string): string => join(folder.path, name);
@@ -66,7 +66,7 @@ async function start() {
     topic: posters,
     name: 'ids',
     room: "'notes/index'",
-    value: 'to_jsonb(id)',
+    value: indexed,
   });
   const writeInSql = db.mutation(write, async (tx, args) => {
     await tx.query('update notes set text = $2 where id = $1', args);
@@ -116,15 +116,18 @@ async function start() {
       await serve(at(log === 'copy' ? 'copy' : 'log'));
       rooms.resume();
     },
-    /** Waits until each of so many calls is refused or in the table. */
+    /** Waits until Postgres has so many verdicts, and the page has heard of the refusals among them. */
     async outcomeOf(count: number) {
-      const texts = async (): Promise<string[]> =>
-        (await pool.query("select text from notes where text <> '' order by 1")).rows.map(
-          ({ text }) => text,
+      await until(async () => {
+        const { rows } = await pool.query(
+          'select verdict from odradek.calls where verdict is not null',
         );
-      await until(async () => refused.length + (await texts()).length >= count);
+        const refusals = rows.filter(({ verdict }) => 'reason' in JSON.parse(verdict));
+        return rows.length === count && refusals.length === refused.length;
+      });
+      const { rows } = await pool.query("select text from notes where text <> '' order by 1");
       const refusals = refused.map((it) => `${it.errorName} ${(it.value as string[])[1]}`);
-      return { texts: await texts(), refusals: refusals.toSorted() };
+      return { texts: rows.map(({ text }) => text), refusals: refusals.toSorted() };
     },
   };
 }
@@ -170,3 +173,11 @@ it.each([
     });
   },
 );
+
+it('repeats no accepted call while an audience can change without a note', async () => {
+  const { lost, call, restore, outcomeOf } = await start("to_jsonb(current_setting('port'))");
+  await (await call('board', 'agenda', 'budget')).settled();
+  await lost.stop();
+  await restore('copy');
+  expect(await outcomeOf(1)).toEqual({ texts: [], refusals: ['Superseded budget'] });
+});

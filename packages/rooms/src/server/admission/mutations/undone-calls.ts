@@ -4,12 +4,12 @@
  * is *confined*: it may run, but must show nothing outside the room in which it was made.
  */
 import type { Confinement } from '../../../mutations/outside-call.ts';
+import { splitName } from '../../../queries/tables.ts';
 import { SECOND_MS, noteOf } from '../../log/database-losses.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
 import type { Refused } from '../../log/writes/write.ts';
-import { hasViews } from '../../readers/queries/query-names.ts';
 import type { Services } from '../../services.ts';
 import { seenBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
@@ -33,10 +33,13 @@ function shownIn({ origin }: SentWrite): [boundMs?: number, offset?: number] {
 }
 
 /** A view may hide a row by a change that is lost. Only for its own topic does a call tell what its tab had shown. */
-const confinementOf = ({ app }: Services, write: SentWrite): Confinement => ({
-  allows: ({ room, topic }) =>
-    room === write.room && (topic === write.topic || !hasViews(app, room, topic)),
-});
+function confinementOf({ app }: Services, write: SentWrite): Confinement {
+  const viewed = [...(app.rulesOf(write.room)?.view?.keys() ?? [])].map((it) => splitName(it)[0]);
+  return {
+    allows: ({ room, topic }) =>
+      room === write.room && (topic === write.topic || !viewed.includes(topic)),
+  };
+}
 
 /** `incarnation` is that of the database in which the call is about to run. Rejects if the call has to wait. */
 export async function whyUndone(
