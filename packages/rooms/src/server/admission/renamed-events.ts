@@ -23,7 +23,7 @@ import { SERVER_AHEAD_MS } from '../log/landmark-watch.ts';
 import { isUndoneUpTo } from '../log/undone-states.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { WrittenRow } from './basis.ts';
-import { boundOfCall } from './seen-basis.ts';
+import { shownBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 
 /** As many rows as a call may change. */
@@ -108,7 +108,7 @@ export async function withPresentKeys(
 
 /** It only spares a search, so any doubt counts. */
 async function mayPredateRestore(partition: FollowedPartition, write: SentWrite): Promise<boolean> {
-  const boundMs = boundOfCall(write) ?? -Infinity;
+  const boundMs = shownBy(write).boundMs ?? -Infinity;
   if (write.acceptedMs !== undefined || boundMs < partition.attachedMs + SERVER_AHEAD_MS)
     return true;
   const nowMs = partition.client.cluster.host.clock.wallTimeMs();
@@ -126,7 +126,7 @@ export async function danglingKeysIn(
   rows: readonly Pick<WrittenRow, 'key' | 'value'>[],
 ): Promise<string[]> {
   if (missing.length === 0) return [];
-  const boundMs = write.acceptedMs ?? boundOfCall(write);
+  const boundMs = write.acceptedMs ?? shownBy(write).boundMs;
   const attachedForMs = partition.client.cluster.host.clock.wallTimeMs() - partition.attachedMs;
   // The key of a new call is rather one of another room or topic.
   if (boundMs === undefined && !write.isRepeated && attachedForMs > RETURN_MS) return [];

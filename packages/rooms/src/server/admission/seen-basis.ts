@@ -48,11 +48,14 @@ export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
   }
 }
 
-/** The time bound of what the tab of a call had shown. Without a view, the call's `origin` has nothing else (wire/seen.ts). */
-export function boundOfCall(call: SentWrite): number | undefined {
-  if (typeof call.origin !== 'string') return undefined;
-  const digits = /^\[(\d{1,15})]$/.exec(call.origin)?.[1];
-  return digits === undefined ? seenBy(call)?.[1] : Number(digits);
+/** What the tab of a call had shown. Without a view, the call's `origin` has at most a time bound and an offset (wire/seen.ts). */
+export function shownBy(call: SentWrite): { boundMs?: number; offset?: number; hasView?: true } {
+  if (typeof call.origin !== 'string') return {};
+  const seen = seenBy(call);
+  if (seen !== undefined) return { boundMs: seen[1], offset: seen[0], hasView: true };
+  const [, bound, offset] = /^\[(\d{1,15})(?:,(\d{1,15}))?]$/.exec(call.origin) ?? [];
+  if (bound === undefined) return {};
+  return { boundMs: Number(bound), ...(offset !== undefined && { offset: Number(offset) }) };
 }
 
 export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence> {

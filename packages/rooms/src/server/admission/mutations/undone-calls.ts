@@ -11,7 +11,7 @@ import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import type { Services } from '../../services.ts';
-import { seenBy } from '../seen-basis.ts';
+import { shownBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
 
 const UNDONE: Refused = {
@@ -24,12 +24,6 @@ export interface Arrival {
   readonly atMs: number;
   /** As in `Claimed`. */
   readonly proofCount: number;
-}
-
-/** Without a view, the `origin` of a call has only the time bound and the offset of what its tab had shown (wire/seen.ts). */
-function shownIn({ origin }: SentWrite): [boundMs?: number, offset?: number] {
-  const isValid = /^\[\d{1,15}(,\d{1,15})?]$/.test(String(origin));
-  return isValid ? (String(origin).slice(1, -1).split(',').map(Number) as [number, number?]) : [];
 }
 
 /** A view may hide a row by a change that is lost. Only for its own topic does a call tell what its tab had shown. */
@@ -49,8 +43,7 @@ export async function whyUndone(
   { atMs, proofCount }: Arrival,
   incarnation: string,
 ): Promise<Refused | Confinement | undefined> {
-  const seen = typeof write.origin === 'string' ? seenBy(write) : undefined;
-  const [boundMs, offset] = seen ? [seen[1], seen[0]] : shownIn(write);
+  const { boundMs, offset, hasView } = shownBy(write);
   const note = await noteOf(services.logs, incarnation);
   // An accepted call gets here only if the database has lost it.
   let isConfined = write.acceptedMs !== undefined;
@@ -68,7 +61,7 @@ export async function whyUndone(
     // If the log has gone back too, it cannot tell what the database has lost. One that has run without a break has lost nothing.
     const hasRunSince = note !== undefined && (note.restartedMs ?? note.sinceMs) < boundMs;
     // Pages repeat their accepted calls after such a restore, and most of them were made on the lost effects of others.
-    const needsItsState = seen !== undefined || (!hasRunSince && write.acceptedMs === undefined);
+    const needsItsState = hasView || (!hasRunSince && write.acceptedMs === undefined);
     const claimed = { partition, proofCount, boundMs };
     if (needsItsState && offset !== undefined && (await isUndoneUpTo(claimed, offset)))
       return UNDONE;
