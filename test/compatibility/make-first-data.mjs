@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|last-cancel|last-key|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|landmarks|last-cancel|last-key|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|resent-call|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|undone-lanes|unfinished|unsent-defaults|users|versions|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -38,6 +38,7 @@ import { makeSearchedRows } from './searched-rows/make.mjs';
 import { makeSqliteBlocks } from './sqlite-blocks/make.mjs';
 import { makeStoredAnswers } from './stored-answers/make.mjs';
 import { makeUnfinished } from './unfinished/make.mjs';
+import { unnotedRestoreMakers } from './unnoted-restores/make.mjs';
 import { makeWords } from './words/make.mjs';
 
 const [kind, ...paths] = process.argv.slice(2);
@@ -1129,6 +1130,7 @@ const MAKERS = {
   },
 
   restores: () => makeRestores(writeProgram),
+  ...unnotedRestoreMakers(writeProgram),
   'missed-writes': () => makeMissedWrites(writeProgram),
 
   /** Bob has read two of three events. */

@@ -1,0 +1,148 @@
+/** Opens what servers have stored about a restore of which nothing has told them (unnoted-restores/make.mjs). */
+import { Consumer, Producer } from '@odradek/client';
+import * as product from '@odradek/rooms';
+import type { StorageKey } from '@odradek/rooms/client';
+import { hostJobs } from '@odradek/simulator/testing';
+import {
+  ClientPage,
+  RoomsWorld,
+  startClient,
+  whileStopped,
+} from '@odradek/simulator/testing/rooms';
+import { describe, expect, it } from 'vitest';
+import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
+import type { EarlierClient } from '../rooms/model/releases/device.ts';
+import { storedData, type StoredFiles } from './stored-data.ts';
+import { appOf } from './unnoted-restores/app.ts';
+
+interface Stored {
+  readonly disk: StoredFiles;
+  /** The storage of each user's page. */
+  readonly pages: Readonly<Record<string, string>>;
+  readonly nowMs: number;
+}
+
+const STATE = 'odradek.rooms.app.state';
+/** Longer than a write waits for a lost one. */
+const PATIENCE_MS = 70_000;
+
+const { app, tasks, plain } = appOf(product);
+
+async function open(name: string) {
+  const { disk, pages, nowMs } = await storedData<Stored>(name);
+  // With the seed of the data, the server would draw the ids of its predecessors.
+  const world = new RoomsWorld({ seed: 2, app, jobs: hostJobs(), brokers: 1, servers: 1 });
+  const volume = world.brokers[0]!.disk.memory.mount();
+  for (const [file, bytes] of Object.entries(disk))
+    await world.result(volume.replace(file, Buffer.from(bytes, 'base64')));
+  await world.result(volume.close());
+  await world.wait(nowMs);
+  await world.start();
+  const { cluster } = startClient(world.environment, 'program', 'program');
+
+  /** The rows of the state topic whose keys begin with this text. */
+  async function stateRows(prefix: string): Promise<Map<string, string>> {
+    const rows = new Map<string, string>();
+    const consumer = new Consumer(cluster, { from: 'earliest' });
+    await world.result(consumer.assign([{ topic: STATE, partition: 0 }]));
+    for (let batch; (batch = await world.result(consumer.poll(undefined, { waitMs: 1000 })));)
+      for (const record of batch.records) {
+        const key = Buffer.from(record.key!).toString();
+        if (record.value === null) rows.delete(key);
+        else if (key.startsWith(prefix)) rows.set(key, Buffer.from(record.value).toString());
+      }
+    await world.result(consumer.close());
+    return rows;
+  }
+
+  return {
+    world,
+    stateRows,
+    /** Afterwards the server builds its store again. */
+    async deleteStateRows(prefix: string): Promise<void> {
+      const producer = new Producer(cluster);
+      for (const key of (await stateRows(prefix)).keys())
+        await world.result(producer.send(STATE, { key: Buffer.from(key), value: null }));
+      await whileStopped(world, async () => world.servers[0]!.store.lose());
+    },
+    async titleOf(topic: typeof tasks, key: string): Promise<string | undefined> {
+      const row = await world.result(world.servers[0]!.server!.room('team').get(topic, key));
+      return row?.value.title;
+    },
+    /** Opens the user's page on its stored data. Returns how many writes it has sent, and why any were refused. */
+    async visit(user: string, client?: EarlierClient) {
+      const page = new ClientPage(world, user);
+      page.client = client ?? page.client;
+      const entries = decodeValue(pages[user]!) as [string, StorageKey, unknown][];
+      await world.result(
+        page.storage.transact('strict', async (all) => {
+          for (const entry of entries) all.put(...entry);
+        }),
+      );
+      const refusals: string[] = [];
+      const front = page.front();
+      front.onRefused(({ errorName }) => refusals.push(errorName));
+      await page.lead();
+      await world.wait(PATIENCE_MS);
+      expect(page.received).toContain('welcome');
+      expect(front.getSnapshot().pending).toBe(0);
+      return { writes: page.sent.filter(({ type }) => type === 'write').length, refusals };
+    },
+  };
+}
+
+describe('an undone lane of edf17284', () => {
+  const ROWS = '\u0000undone lanes|';
+
+  async function earlierClient(): Promise<EarlierClient> {
+    const files = await storedData<StoredFiles>('rooms-client-2050c415');
+    return (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
+  }
+
+  it('refuses the pending write of a page of 0.3.0, and is then deleted', async () => {
+    const { visit, titleOf, stateRows } = await open('undone-lanes-edf17284');
+    expect((await visit('bob', await earlierClient())).refusals).toEqual(['Superseded']);
+    expect(await titleOf(tasks, 'a')).toBe('public');
+    expect((await stateRows(ROWS)).size).toBe(0);
+  });
+
+  it('is all that tells of the restore', async () => {
+    const { visit, titleOf, deleteStateRows } = await open('undone-lanes-edf17284');
+    await deleteStateRows(ROWS);
+    await visit('bob', await earlierClient());
+    expect(await titleOf(tasks, 'a')).toBe('secret');
+  });
+});
+
+describe('the landmarks of fb51220f', () => {
+  it('refuse a pending write on a lost row', async () => {
+    const { visit, titleOf } = await open('landmarks-fb51220f');
+    expect((await visit('bob')).refusals).toEqual(['Superseded']);
+    expect(await titleOf(tasks, 'a')).toBe('4');
+  });
+
+  it('have a lost write resent, but not one that was resent before', async () => {
+    const { visit, titleOf } = await open('landmarks-fb51220f');
+    expect(await visit('dan')).toEqual({ writes: 0, refusals: [] });
+    expect(await visit('ann')).toEqual({ writes: 1, refusals: [] });
+    expect(await titleOf(plain, 'b')).toBe('lost');
+  });
+
+  it('are all that tells of the restore', async () => {
+    const { visit, titleOf, deleteStateRows } = await open('landmarks-fb51220f');
+    await deleteStateRows('\u0000landmarks/');
+    await visit('ann');
+    await visit('bob');
+    expect([await titleOf(plain, 'b'), await titleOf(tasks, 'a')]).toEqual([undefined, 'secret']);
+  });
+});
+
+it('the mark of a call that was resent to 5cd2b200 gets its landmark again', async () => {
+  const { world, stateRows, deleteStateRows } = await open('resent-call-5cd2b200');
+  const prefix = '\u0000landmarks/plain/';
+  await deleteStateRows(prefix);
+  await world.wait(5000);
+  const [row] = (await stateRows(prefix)).values();
+  // Only a resent write has the third number, which is the hash of its name.
+  expect(JSON.parse(row!)).toContainEqual([1, 1_760_000_016, 3_436_091_793]);
+});

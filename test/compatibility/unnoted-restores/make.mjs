@@ -1,0 +1,178 @@
+// The disk of a simulated broker after a restore of which nothing has told it, and the storages of its pages.
+// unnoted-restores.test.ts opens them. It goes on at the same virtual time, so the data never gets old.
+import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
+import { fileURLToPath } from 'node:url';
+import { brotliDecompressSync } from 'node:zlib';
+
+const SETTLING_MS = 15_000;
+
+async function earlierClient() {
+  const file = await readFile(new URL('../rooms-client-2050c415.json.br', import.meta.url));
+  const files = JSON.parse(brotliDecompressSync(file));
+  return import(`data:text/javascript;base64,${files['client.mjs']}`);
+}
+
+/** The result lists the entries that the storage gets from now on, as `[table, key, value]`. */
+function recordEntries(storage) {
+  const entries = new Map();
+  const { transact } = storage;
+  const recording = (it) => ({
+    ...it,
+    put(table, key, value) {
+      entries.set(`${table}\n${key}`, [table, key, value]);
+      it.put(table, key, value);
+    },
+    delete(table, key) {
+      entries.delete(`${table}\n${key}`);
+      it.delete(table, key);
+    },
+    clear(table) {
+      for (const [id, entry] of entries) if (entry[0] === table) entries.delete(id);
+      it.clear(table);
+    },
+  });
+  storage.transact = (mode, work) => transact(mode, (it) => work(recording(it)));
+  return () => [...entries.values()];
+}
+
+/** A world whose backup has the public task `a`. */
+async function startStage(writeProgram) {
+  const product = await import(
+    await writeProgram(`
+      export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
+      export { Admin } from '@odradek/client';
+      export { encodeValue } from './packages/rooms/src/adapters/encoding.ts';
+      export * as rooms from './packages/rooms/src/entry.ts';
+      export * from './packages/simulator/src/testing/backups.ts';
+      export * from './packages/simulator/src/testing/client-page.ts';
+      export { startBoard } from './packages/simulator/src/testing/test-board.ts';
+      export { startClient } from './packages/simulator/src/workload/client-host.ts';
+    `)
+  );
+  const { app, ...parts } = product.appOf(product.rooms);
+  const world = await product.startBoard(app, { settings: { 'log.cleaner.backoff.ms': '1000' } });
+  const put = (topic, value) =>
+    world.result(world.servers[0].server.room('team').publish(topic, { key: 'a', value }));
+  await put(parts.tasks, { title: 'public' });
+  const restoreLog = await product.backUp(world);
+  const users = [];
+
+  async function open(name, client) {
+    const page = new product.ClientPage(world, name);
+    page.client = client ?? page.client;
+    const entries = recordEntries(page.storage);
+    const front = page.front();
+    await page.lead();
+    const user = { name, page, front, entries, room: front.room('team') };
+    users.push(user);
+    return user;
+  }
+
+  return {
+    ...{ product, world, open },
+    ...parts,
+    async accepted(write) {
+      assert.equal((await world.result(write.then((it) => it.settled()))).state, 'sent');
+    },
+
+    /** Bob sees that the task has become private, and writes a secret into it while he is offline. */
+    async writeSecret(client) {
+      const bob = await open('bob', client);
+      const tasks = client?.topic('tasks', { keep: 'latest' }) ?? parts.tasks;
+      const rows = product.watched(bob.room.rows(tasks));
+      const isPrivate = () => rows().rows.get('a')?.value.isPrivate === true;
+      await put(parts.tasks, { title: 'public', isPrivate: true });
+      await world.until(isPrivate);
+      await world.wait(SETTLING_MS);
+      bob.page.setOffline(true);
+      await world.result(bob.room.update(tasks, 'a', { title: 'secret' }));
+      return { ...bob, isPrivate };
+    },
+
+    async restore() {
+      for (const { page } of users) page.setOffline(true);
+      await world.wait(SETTLING_MS);
+      await restoreLog();
+    },
+
+    async visit({ page }) {
+      page.setOffline(false);
+      await world.wait(SETTLING_MS);
+      page.setOffline(true);
+    },
+
+    /** Replaces the row `a` until compaction has removed its earlier versions. */
+    async compact(topic) {
+      const { cluster } = product.startClient(world.environment, topic.name, topic.name);
+      const eager = { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' };
+      await world.result(new product.Admin(cluster).alterConfig({ topic: topic.name }, eager));
+      for (const title of ['1', '2', '3', '4']) {
+        await put(topic, { title });
+        await world.wait(5000);
+      }
+    },
+
+    async finish() {
+      const disk = {};
+      const pages = {};
+      for (const { name, page, entries } of users) {
+        page.crash();
+        pages[name] = product.encodeValue(entries());
+      }
+      await product.whileStopped(world, async () => {
+        const volume = world.brokers[0].disk.memory.mount();
+        for (const { name } of await volume.list(''))
+          disk[name] = Buffer.from(await volume.readSmall(name)).toString('base64');
+        await volume.close();
+      });
+      return { disk, pages, nowMs: world.scheduler.nowMs };
+    },
+  };
+}
+
+const FILLERS = {
+  /** Bob's page of 0.3.0 has repaired its copy, but its pending write has not reached the server. */
+  async 'undone-lanes'({ product, writeSecret, restore, visit }) {
+    const bob = await writeSecret(await earlierClient());
+    await restore();
+    bob.page.onConnection = (connection) => product.dropMessages(connection, ['write', 'pong']);
+    await visit(bob);
+    assert.ok(!bob.isPrivate());
+  },
+
+  /**
+   * The restore has lost the task's privacy, and a row each of Dan and Ann. Only Dan has been back, and has resent his. Compaction has
+   * then removed all records at the offsets of the lost ones.
+   */
+  async landmarks({ tasks, plain, open, accepted, writeSecret, restore, visit, compact }) {
+    const dan = await open('dan');
+    const ann = await open('ann');
+    await accepted(dan.room.publish(plain, { key: 'a', value: { title: 'resent' } }));
+    await accepted(ann.room.publish(plain, { key: 'b', value: { title: 'lost' } }));
+    await writeSecret();
+    await restore();
+    await visit(dan);
+    assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
+    await compact(tasks);
+    await compact(plain);
+  },
+
+  /** Dan has resent a lost call that changes no row. */
+  async 'resent-call'({ changeNothing, open, accepted, restore, visit }) {
+    const dan = await open('dan');
+    await accepted(dan.room.mutate(changeNothing));
+    await restore();
+    await visit(dan);
+    assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
+  },
+};
+
+async function make(kind, writeProgram) {
+  const stage = await startStage(writeProgram);
+  await FILLERS[kind](stage);
+  return stage.finish();
+}
+
+export const unnotedRestoreMakers = (writeProgram) =>
+  Object.fromEntries(Object.keys(FILLERS).map((kind) => [kind, () => make(kind, writeProgram)]));
