@@ -269,7 +269,8 @@ describe('ssl.client.auth', () => {
 describe('a certificate', () => {
   const subjectOf = async (address: string): Promise<string> => {
     const { stdout } = await run('openssl', ['s_client', '-connect', address]);
-    return /subject=(.*)/.exec(stdout.toString())?.[1] ?? '';
+    // Earlier versions of OpenSSL print spaces around the equals signs.
+    return /subject=(.*)/.exec(stdout.toString())?.[1]?.replaceAll(' = ', '=') ?? '';
   };
 
   it('is exchanged without a restart, unless the new file is broken', async () => {
@@ -277,15 +278,15 @@ describe('a certificate', () => {
     await copyFile(server.store, store);
     const broker = await start({ 'ssl.keystore.location': store });
     const { http } = broker.addresses;
-    expect(await subjectOf(broker.bootstrap)).toContain('CN = broker');
+    expect(await subjectOf(broker.bootstrap)).toContain('CN=broker');
 
     await copyFile(authority.certificate, store);
     await until(() => broker.log.problems.includes('the previous one stays in use'));
-    expect(await subjectOf(broker.bootstrap)).toContain('CN = broker');
+    expect(await subjectOf(broker.bootstrap)).toContain('CN=broker');
 
     await copyFile((await authority.issue('next', '/CN=next')).store, store);
-    await until(async () => (await subjectOf(broker.bootstrap)).includes('CN = next'));
-    await until(async () => (await subjectOf(`127.0.0.1:${http!.port}`)).includes('CN = next'));
+    await until(async () => (await subjectOf(broker.bootstrap)).includes('CN=next'));
+    await until(async () => (await subjectOf(`127.0.0.1:${http!.port}`)).includes('CN=next'));
   });
 
   it('can be changed for one listener with AlterConfigs', async () => {
@@ -300,8 +301,8 @@ describe('a certificate', () => {
         resources: [{ ...resource, configEntries: [{ name, value }] }],
       });
     await change(key, store);
-    await until(async () => (await subjectOf(broker.bootstrap)).includes('CN = altered'));
-    expect(await subjectOf(`127.0.0.1:${broker.addresses.http!.port}`)).toContain('CN = broker');
+    await until(async () => (await subjectOf(broker.bootstrap)).includes('CN=altered'));
+    expect(await subjectOf(`127.0.0.1:${broker.addresses.http!.port}`)).toContain('CN=broker');
     const described = await admin.describeConfigs({
       includeSynonyms: false,
       resources: [{ ...resource, configNames: [key, 'ssl.keystore.password'] }],
