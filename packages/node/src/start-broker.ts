@@ -3,13 +3,13 @@
  * WebSocket connections over HTTP.
  */
 import { basename } from 'node:path';
-import { getHeapStatistics } from 'node:v8';
 import { ANONYMOUS, Broker } from '@odradek/broker';
 import { entrancesOf, type Entrance } from '@odradek/broker/entrances';
 import { finishErasures } from '@odradek/broker/upkeep';
 import type { Dial } from '@odradek/ports';
 import { createNodeCompression } from '@odradek/compression/node';
 import { restoreTimeOf } from '@odradek/storage/node';
+import { heapBytes } from './heap-size.ts';
 import {
   addressesOf,
   checkConfig,
@@ -86,7 +86,7 @@ export const startBroker = async (options: StartBrokerOptions): Promise<RunningB
         ? undefined
         : async (topic) =>
             (await copiesAside(dataFolder(parsed.config), [topic])).map((it) => basename(it)),
-      heapBytes: getHeapStatistics().heap_size_limit,
+      heapBytes: heapBytes(),
       whyReadOnly: reserve?.refusalFor,
       inspectRooms: options.app && (async (request) => servers.rooms?.inspect(request)),
       dialPeer: dialAsMember({ parsed, peerListener, tickets, listeners, dialPeer }),

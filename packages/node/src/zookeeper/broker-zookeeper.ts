@@ -3,12 +3,12 @@
  * set.
  */
 import { createHash } from 'node:crypto';
-import { getHeapStatistics } from 'node:v8';
 import { canonicalHost, Operation, ResourceType } from '@odradek/broker';
 import type { Broker, ListenerConfig, ParsedBrokerConfig } from '@odradek/broker';
 import type { Entrance } from '@odradek/broker/entrances';
 import type { Connection, Endpoint, Listener, Logger } from '@odradek/ports';
 import { ZooKeeperServer, type MemberAddresses, type ZooKeeperSettings } from '@odradek/zookeeper';
+import { heapBytes } from '../heap-size.ts';
 import type { OpenListener } from '../broker-listeners.ts';
 import { listenPort } from '../entrances/listen-port.ts';
 import type { ListenerCertificates } from '../tls/listener-certificates.ts';
@@ -40,10 +40,7 @@ export class BrokerZooKeeper {
     this.#options = options;
     this.#logger = options.logger.child({ protocol: 'zookeeper' });
     this.#entrance = entranceOf(options.parsed, options.entrances);
-    const { settings, warning } = withinHeap(
-      settingsOf(options.parsed.config),
-      getHeapStatistics().heap_size_limit,
-    );
+    const { settings, warning } = withinHeap(settingsOf(options.parsed.config), heapBytes());
     this.#settings = settings;
     if (warning !== undefined) this.#logger.warn(warning);
   }
