@@ -57,6 +57,7 @@ export function decideInitialization(
 ): Decision {
   const { key, state, nowMs } = context;
   if (key.partition < 0) return negativePartition;
+  if (!isStorable(startOffset)) return numberOutOfRange;
   if (isFenced(state?.stateEpoch, stateEpoch)) return fencedState(state!, stateEpoch);
   if (!context.partitionExists) return unknownPartition;
   if (state?.stateEpoch === stateEpoch && startOffset === UNKNOWN) return KEEP;
@@ -87,6 +88,7 @@ export function decideWrite(context: DecisionContext, write: RequestedWrite): De
   const { stateEpoch, leaderEpoch, stateBatches } = write;
   const refusal = refusalOf(context, leaderEpoch, stateEpoch);
   if (refusal !== undefined || state === undefined) return refusal ?? uninitialized;
+  if (!longsOf(write).every(isStorable)) return numberOutOfRange;
   if (!stateBatches.every(isStateBatch))
     return refuse(
       ErrorCode.INVALID_REQUEST,
@@ -170,6 +172,18 @@ function refusalOf(
   return partitionExists ? undefined : unknownPartition;
 }
 
+/** A request can have any integer of 64 bits. Beyond 2^53, a number is exact only for the two limits. */
+const isStorable = (long: number): boolean =>
+  Number.isSafeInteger(long) || Math.abs(long) === 2 ** 63;
+
+const longsOf = ({ startOffset, givenUp = [] }: RequestedWrite): number[] => [
+  startOffset,
+  ...givenUp.flatMap(({ count, latest }) => [
+    count,
+    ...latest.flatMap((it) => [it.firstOffset, it.lastOffset, it.timestampMs]),
+  ]),
+];
+
 const isFenced = (known: number | undefined, requested: number): boolean =>
   known !== undefined && requested !== UNKNOWN && requested < known;
 
@@ -180,6 +194,10 @@ const fencedState = (state: KnownShareState, requested: number): Decision =>
   );
 
 const negativePartition = refuse(ErrorCode.INVALID_REQUEST, 'the partition must not be negative');
+const numberOutOfRange = refuse(
+  ErrorCode.INVALID_REQUEST,
+  'an offset, a count or a time is beyond 2^53',
+);
 const uninitialized = refuse(
   ErrorCode.INVALID_REQUEST,
   'the state of the share partition was not initialized; initialize it first',

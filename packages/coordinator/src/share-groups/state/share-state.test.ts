@@ -131,6 +131,13 @@ describe('the state of a share partition', () => {
     expect(await next.write(1)).toBe(ErrorCode.NONE);
   });
 
+  it.each([2 ** 56, -(2 ** 56)])('refuses the start offset %d, and goes on', async (offset) => {
+    const { leader } = await start();
+    expect(await leader.initialize(2, offset)).toBe(ErrorCode.INVALID_REQUEST);
+    expect(await leader.write(offset)).toBe(ErrorCode.INVALID_REQUEST);
+    expect(await leader.write(5)).toBe(ErrorCode.NONE);
+  });
+
   it('refuses unknown partitions and invalid batches', async () => {
     const { host, leader } = await start();
     expect(await leader.write(0, batch(4, 3))).toBe(ErrorCode.INVALID_REQUEST);
