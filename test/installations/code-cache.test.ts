@@ -1,4 +1,4 @@
-/** Tests the code cache that the installed command keeps for Node 20, with a copy of the built package. */
+/** Tests the code cache that the installed command keeps for Node 20, and Node's own in later versions, with a copy of the built package. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -13,7 +13,7 @@ import {
 import nodeModule from 'node:module';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Installation, ROOT, environment } from './installation.ts';
 
 /** Reports for each file of the package whether V8 has used a cache, and which of Node's modules are loaded. */
@@ -36,6 +36,14 @@ interface Start {
 let installation: Installation;
 let cache: string;
 
+function install(): void {
+  installation = new Installation();
+  const built = join(ROOT, '.cache/reader/node_modules/odradek/dist');
+  for (const folder of ['bin', 'lib/node'])
+    cpSync(join(built, folder), installation.tool(`odradek/dist/${folder}`), { recursive: true });
+  writeFileSync(join(installation.folder, 'spy.cjs'), SPY);
+}
+
 async function startAndStop(env: NodeJS.ProcessEnv = {}): Promise<Start> {
   const command = installation.tool('odradek/dist/bin/odradek.cjs');
   const options = ['--memory', '--port', '0', '--http-port', '0', '--json', '--quiet'];
@@ -55,17 +63,21 @@ async function startAndStop(env: NodeJS.ProcessEnv = {}): Promise<Start> {
 const uncached = ({ files }: Start): readonly string[] =>
   Object.keys(files).filter((name) => !files[name]);
 
-if (!('enableCompileCache' in nodeModule) && process.platform !== 'win32')
+if ('enableCompileCache' in nodeModule)
+  it("the installed command uses Node's own code cache", async () => {
+    install();
+    onTestFinished(() => installation[Symbol.dispose]());
+    const { folder } = installation;
+    await startAndStop({ TMPDIR: folder, TEMP: folder, NODE_COMPILE_CACHE: undefined });
+    const cached = readdirSync(join(folder, 'node-compile-cache'), { recursive: true });
+    expect(cached.length).toBeGreaterThan(2);
+    expect(existsSync(installation.tool('.cache/odradek'))).toBe(false);
+  });
+else if (process.platform !== 'win32')
   describe('the code cache of the installed command', () => {
     let first: Start;
     beforeAll(async () => {
-      installation = new Installation();
-      const built = join(ROOT, '.cache/reader/node_modules/odradek/dist');
-      for (const folder of ['bin', 'lib/node'])
-        cpSync(join(built, folder), installation.tool(`odradek/dist/${folder}`), {
-          recursive: true,
-        });
-      writeFileSync(join(installation.folder, 'spy.cjs'), SPY);
+      install();
       cache = installation.tool(`.cache/odradek/${process.version}-${process.arch}`);
       first = await startAndStop();
     });

@@ -9,6 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { withoutTimerWarning } from '../support/kafkajs-warning.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { patientPage } from '../support/patient-context.ts';
 import { startInProcess } from '../support/in-process-broker.ts';
@@ -77,7 +78,11 @@ async function inNode(
   const program = join(folder.path, `${topic}.mjs`);
   await bundleForNode(entry, program, from);
   const { code, stdout, stderr } = await run(process.execPath, [program, address, topic]);
-  expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+  const isKafkaJs = from === undefined;
+  expect({ code, stderr: isKafkaJs ? withoutTimerWarning(stderr) : stderr }).toEqual({
+    code: 0,
+    stderr: '',
+  });
   return JSON.parse(stdout.toString()) as Outcome;
 }
 

@@ -12,7 +12,9 @@ const kafka = new ours.Kafka({ brokers: ['localhost:9092'], logLevel: ours.logLe
 describe('the module odradek/kafkajs', () => {
   it('has all exports of KafkaJS, with the same constants', () => {
     const exported = ours as unknown as Readonly<Record<string, unknown>>;
-    const required = Object.entries(kafkajs).filter(([name]) => name !== 'default');
+    // Node adds these names to a CommonJS module.
+    const added = ['default', 'module.exports'];
+    const required = Object.entries(kafkajs).filter(([name]) => !added.includes(name));
     expect(required.map(([name]) => name).filter((name) => exported[name] === undefined)).toEqual(
       [],
     );

@@ -17,6 +17,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveFolder } from '../installations/serve-folder.ts';
 import { serveSite } from '../page/page.ts';
+import { withoutTimerWarning } from '../support/kafkajs-warning.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { startInProcess, type InProcessBroker } from '../support/in-process-broker.ts';
 import { patientPage } from '../support/patient-context.ts';
@@ -112,7 +113,7 @@ describe('in Node', () => {
       await admin.connect();
       console.log((await admin.describeCluster()).brokers[0].port);
       await admin.disconnect();`);
-    expect(output).toBe(`${broker.addresses.http!.port}\n`);
+    expect(withoutTimerWarning(output)).toBe(`${broker.addresses.http!.port}\n`);
   });
 
   it('the console can be imported, and says that it needs a browser', async () => {

@@ -62,6 +62,7 @@ const UNSENT: ReadonlyMap<string, string> = new Map([
   ['deadLetterProblem', '""'],
   ['wallTimeMs', '-1'],
   ['clusterContact', '0'],
+  ['verdict', '0'],
 ]);
 
 const isUnsent = (key: string, value: unknown): boolean =>
