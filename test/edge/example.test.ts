@@ -76,6 +76,13 @@ it('runs a chat and a poll for each team', async () => {
   await bob.getByLabel('Message').fill('<b>hello</b>');
   await bob.getByText('Send').click();
   await shows(ada, 'log', 'bob: <b>hello</b>');
+  await bob.evaluate("document.querySelector('[name=text]').removeAttribute('maxlength')");
+  await bob.getByLabel('Message').fill('x'.repeat(501));
+  await bob.getByText('Send').click();
+  await bob.getByRole('button', { name: 'Try again' }).waitFor();
+  await bob.reload();
+  await bob.getByRole('button', { name: 'Discard' }).click();
+  await shows(bob, 'refusals', '');
   const ask = async (page: Page, seconds: number): Promise<void> => {
     await page.getByLabel('Question').fill('Lunch?');
     await page.getByLabel('Seconds').fill(String(seconds));

@@ -122,6 +122,9 @@ it('a new user builds the app of the tutorial, and sees what its text promises',
   await click(bob, 'Milk', 'Open');
   await shows(bob.getByRole('alert'), 'Not saved: not your task');
   await shows(task(bob, 'Milk'), 'Milk (ann) Open');
+  await bob.reload();
+  await bob.getByRole('button', { name: 'Discard' }).click();
+  await expect.poll(() => bob.getByRole('alert').textContent()).toBe('');
   await click(ann, 'Milk', 'Open');
   await shows(task(bob, 'Milk'), 'Milk (ann) Done');
 

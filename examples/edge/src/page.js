@@ -63,9 +63,20 @@ element('say').hidden = false;
 const lobby = rooms.room('lobby');
 const poll = polls.get(rooms, 'lobby');
 
+// A refused write may be the only copy of the user's work, so the user decides about it.
 rooms.onRefused((write) => {
-  show('problem', `Refused: ${write.reason}`);
-  return write.discard();
+  const notice = element('refusals').appendChild(document.createElement('p'));
+  notice.append(`Refused: ${write.reason}`);
+  const choices = { 'Try again': () => write.resend(), Discard: () => write.discard() };
+  for (const [label, choose] of Object.entries(choices)) {
+    const button = document.createElement('button');
+    button.textContent = label;
+    button.addEventListener('click', () => {
+      notice.remove();
+      choose().catch((error) => show('problem', error.message));
+    });
+    notice.append(' ', button);
+  }
 });
 render(rooms, ({ connection, lastError, pending, problems, unauthenticated, outdated }) => {
   const parts = [
