@@ -29,7 +29,7 @@ it('gives verdicts on batches to a user who may write but not read', async () =>
   };
   const broker = await startTestBroker({ clock, createTokenVerifier, config });
   const admin = broker.connect();
-  for (const topic of ['words', 'secret']) await createTopic(admin, topic);
+  for (const topic of ['words', 'described', 'secret']) await createTopic(admin, topic);
   const right = {
     ...wire.acl,
     resourceType: ResourceType.TOPIC,
@@ -39,8 +39,10 @@ it('gives verdicts on batches to a user who may write but not read', async () =>
     operation: Operation.WRITE,
     permissionType: Permission.ALLOW,
   };
-  await admin.request(wire.createAcls, 3, { creations: [right] });
-  for (const topic of ['words', 'secret']) await produce(admin, topic, ['a', 'b'], NUMBERS);
+  const toDescribe = { ...right, resourceName: 'described', operation: Operation.DESCRIBE };
+  await admin.request(wire.createAcls, 3, { creations: [right, toDescribe] });
+  for (const topic of ['words', 'described', 'secret'])
+    await produce(admin, topic, ['a', 'b'], NUMBERS);
   const gateway = startTestGateway(broker, {
     clock,
     createTokenVerifier,
@@ -64,5 +66,6 @@ it('gives verdicts on batches to a user who may write but not read', async () =>
     expect(await ask(change)).toEqual([0, LOST]);
   expect(await ask({ baseOffset: 2 })).toEqual([ErrorCode.OFFSET_NOT_AVAILABLE, NONE]);
   expect(await ask({}, 'words', 5)).toEqual([0, NONE]);
+  expect(await ask({}, 'described')).toEqual([0, NONE]);
   expect(await ask({}, 'secret')).toEqual([ErrorCode.TOPIC_AUTHORIZATION_FAILED, NONE]);
 });

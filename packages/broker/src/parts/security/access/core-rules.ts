@@ -6,6 +6,7 @@ import { idempotentWrites } from './other-rules.ts';
 import { inOrder } from './rule.ts';
 import { inHandler, open } from './rules.ts';
 import { withVisibleConfigs } from './topic-rules.ts';
+import { verdictsForWriters } from './verdicts-rule.ts';
 import { Operation, ResourceType } from '../../../security/acl.ts';
 
 const { READ, WRITE, CREATE, DESCRIBE, CLUSTER_ACTION } = Operation;
@@ -14,7 +15,7 @@ const { TOPIC } = ResourceType;
 export const coreRules = {
   Produce: inOrder(inTransaction(), onTopics(WRITE, ['topicData', 'responses'])),
   Fetch: inHandler(READ, TOPIC),
-  ListOffsets: onTopics(DESCRIBE, ['topics', 'topics']),
+  ListOffsets: inOrder(verdictsForWriters, onTopics(DESCRIBE, ['topics', 'topics'])),
   Metadata: inOrder(operationsOnCluster, metadataOfTopics, operationsOnTopics),
   ApiVersions: open,
   CreateTopics: inOrder(
