@@ -28,7 +28,10 @@ export class CampaignRecord {
     const known = rows.filter(({ name }) => CAMPAIGNS.some((it) => it.name === name));
     const added = CAMPAIGNS.filter(({ name }) => !known.some((it) => it.name === name));
     this.#rows = [
-      ...added.map(({ name }) => ({ name, nextSeed: randomInt(1, FIRST_SEED_MAX), ...NEW })),
+      // One turn of each takes hours. In a fixed order, a new checkout would hardly ever reach the last ones.
+      ...added
+        .map(({ name }) => ({ name, nextSeed: randomInt(1, FIRST_SEED_MAX), ...NEW }))
+        .sort((one, other) => one.nextSeed - other.nextSeed),
       ...known,
     ];
   }
