@@ -7,6 +7,7 @@ import type { SourceLog } from '@odradek/rooms/bridges';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startBroker, startGateway } from '../../packages/node/src/entries/broker.ts';
 import { UNCLAIMED_MS } from '../../packages/postgres/src/bridge/accepted-options.ts';
+import { DEPLOY_MS } from '../../packages/postgres/src/bridge/put-backs.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { until } from '../support/until.ts';
@@ -91,6 +92,7 @@ async function start() {
         return bridge.caughtUp();
       },
       caughtUp: () => bridge!.caughtUp(),
+      status: () => bridge!.status(),
       /** Resolves when the bridge has judged the stored options. `caughtUp` does that first, but waits while the topic pauses. */
       judge: () =>
         new Promise<void>((resolve) => {
@@ -188,14 +190,13 @@ it('does not pause a topic for a starting server that only adds a field', async 
   expect(await hasStored(NARROW)).toBe(true);
 });
 
-it.each(['a slow server', 'a script', 'a migration'])(
+it.each(['a slow server', 'a script'])(
   'gives no warning if %s has set the options long before a bridge of the deploy starts',
   async (who) => {
-    const { warnings, written, newServer, running, migrate, hasStored, skip } = await start();
+    const { warnings, written, newServer, running, hasStored, skip } = await start();
     const old = await running(WIDE);
     const next = await newServer();
-    if (who === 'a migration') await migrate(NARROW);
-    else await (who === 'a script' ? await newServer() : next).call(NARROW);
+    await (who === 'a script' ? await newServer() : next).call(NARROW);
     await old.judge();
     skip(UNCLAIMED_MS);
     await until(() => hasStored(WIDE));
@@ -207,6 +208,57 @@ it.each(['a slow server', 'a script', 'a migration'])(
     expect(warnings).toEqual([]);
   },
 );
+
+it('keeps hidden what a migration has hidden, until a server makes the earlier call again', async () => {
+  const { warnings, written, running, migrate, setPrice, skip } = await start();
+  const old = [await running(WIDE), await running(WIDE)];
+  await migrate(NARROW);
+  await setPrice(2);
+  skip(UNCLAIMED_MS);
+  for (const it of old) expect(await it.row()).toEqual(HIDDEN);
+  const next = await running(NARROW);
+  for (const it of old) await it.stop();
+  expect([await next.row(), written, warnings]).toEqual([HIDDEN, [SHOWN, HIDDEN], []]);
+  expect(await (await running(WIDE)).row()).toEqual({ ...SHOWN, price: 2 });
+});
+
+it('reports a migration that hides a column if no deploy follows it', async () => {
+  const { warnings, running, migrate, skip } = await start();
+  const old = await running(WIDE);
+  await migrate(NARROW);
+  async function pass(ms: number) {
+    // A roll call counts no longer pause.
+    for (let passedMs = 0; passedMs < ms; passedMs += 5000) {
+      skip(5000);
+      await old.caughtUp();
+    }
+  }
+  await pass(60_000);
+  expect(warnings).toEqual([]);
+  await pass(DEPLOY_MS);
+  await until(() => warnings.length > 0);
+  expect(JSON.stringify(await old.status())).toContain('The rooms follow the migration');
+  expect(await old.row()).toEqual(HIDDEN);
+});
+
+it('does not show a column that only a migration has added', async () => {
+  const { written, running, migrate, hasStored } = await start();
+  const old = await running(NARROW);
+  await migrate(WIDE);
+  await until(() => hasStored(NARROW));
+  expect([await old.row(), written]).toEqual([HIDDEN, [HIDDEN]]);
+});
+
+it('does not follow an old migration that lacks a newer field, but shows a hidden one', async () => {
+  const { written, running, migrate, hasStored } = await start();
+  const newest = { ...NARROW, value: "jsonb_build_object('status', status, 'id', id)" };
+  await (await running(WIDE)).stop();
+  const next = await running(newest);
+  await migrate(WIDE);
+  await until(() => hasStored(newest));
+  await next.caughtUp();
+  expect(written).toEqual([SHOWN, { ...HIDDEN, id: 1 }]);
+});
 
 it('pauses only once for a server that keeps failing before its bridge, and then warns', async () => {
   const { warnings, newServer, running, hasStored, skip } = await start();

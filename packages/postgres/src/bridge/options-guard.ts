@@ -24,6 +24,7 @@ import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
 import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
+import { withHidingMigrations } from './hiding-migrations.ts';
 import { PutBacks, deviationsOf, type Deviation } from './put-backs.ts';
 import { RollCall } from './roll-call.ts';
 
@@ -265,18 +266,19 @@ export class OptionsGuard {
     return nowMs - wait.sinceMs;
   }
 
-  /** Also makes this process take over the declarations of a later server of its log. */
+  /** Also makes this process take over the declarations of a later server of its log, or of a later migration. */
   #claimsWithDeclarations(survey: Survey, topics: readonly string[]): Claims {
     const claims = survey.own ?? { sinceMs: survey.nowMs, topics: {} };
     const changed: [string, Declaration][] = [];
     for (const topic of topics) {
       const own = this.#declarations.get(topic);
       const claim = entryOf(claims.topics, topic);
-      if (own === undefined || own.atMs === claim?.atMs) continue;
-      const isOvertaken = claim !== undefined && claim.atMs > own.atMs;
-      const latest = isOvertaken ? claim : withEarlierCalls(own, claim, storedOf(survey, topic));
-      this.#declarations.set(topic, latest);
-      if (!isOvertaken) changed.push([topic, latest]);
+      if (own === undefined) continue;
+      const isPublished = claim !== undefined && claim.atMs >= own.atMs;
+      const called = isPublished ? claim : withEarlierCalls(own, claim, storedOf(survey, topic));
+      const latest = withHidingMigrations(called, survey);
+      if (latest !== claim) changed.push([topic, latest]);
+      if (latest !== claim || latest.atMs !== own.atMs) this.#declarations.set(topic, latest);
     }
     if (changed.length === 0) return claims;
     return { ...claims, topics: { ...claims.topics, ...Object.fromEntries(changed) } };

@@ -15,7 +15,7 @@ import { entryOf, shapesOf, type Survey } from './claims.ts';
 import { hasShown, mayShowMore } from './history.ts';
 
 /** The servers of a deploy may start long after its migration. */
-const DEPLOY_MS = 600_000;
+export const DEPLOY_MS = 600_000;
 const UNADOPTED_MAX = 100;
 
 const PUT_BACK = `the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back. ${WAY_THROUGH}`;

@@ -10,7 +10,9 @@ import type { AudienceKey } from '../tables/audience.ts';
 import { isAmong, isSameAudience, keyOf, showsSame, textOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
+import { isOfLaterMigration } from './hiding-migrations.ts';
 import { mayShowMore } from './history.ts';
+import { DEPLOY_MS } from './put-backs.ts';
 
 /** A running bridge answers within two seconds. */
 const REPORT_MS = 10_000;
@@ -23,6 +25,8 @@ const ABANDONED =
   'a later server has set other options, and no running server wants them, as after an aborted deploy';
 const WILL_RETURN = `${ABANDONED}: this server returns to its own within a minute`;
 const CANNOT_RETURN = `${ABANDONED}. Those of this server may show what the later ones hide, so it does not return to them: restart a server with the options that you want`;
+const ONLY_MIGRATED =
+  'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, because a server that starts with the earlier one will show it again';
 
 /** An audience whose options no running server has confirmed. */
 export interface Unwanted extends AudienceKey {
@@ -36,6 +40,8 @@ interface Stance extends AudienceKey {
   readonly problem: string | undefined;
   /** Set if it disagrees, and may return to its own options. */
   readonly mayReturn?: boolean;
+  /** For how long the question may stay before it is a problem, unless that is `REPORT_MS`. */
+  readonly reportMs?: number;
 }
 
 interface Wait {
@@ -100,7 +106,7 @@ export class RollCall {
 
   get unwanted(): Unwanted[] {
     return [...this.#waits.values()]
-      .filter(({ waitedMs }) => waitedMs >= REPORT_MS)
+      .filter(({ stance, waitedMs }) => waitedMs >= (stance.reportMs ?? REPORT_MS))
       .map(({ stance }) => ({ ...keyOf(stance), problem: stance.problem! }));
   }
 
@@ -206,5 +212,9 @@ function stanceOnCall(
   const mayReturn =
     wanted === undefined ||
     (shapes.has(wanted.table_name) && !mayShowMore({ definitions: claim.synced }, wanted, shapes));
+  const isOfMigration = survey.stored.some(
+    (it) => isSameAudience(it, audience) && isOfLaterMigration(it, claim),
+  );
+  if (isOfMigration && !mayReturn) return { ...about, problem: ONLY_MIGRATED, reportMs: DEPLOY_MS };
   return { ...about, mayReturn, problem: mayReturn ? WILL_RETURN : CANNOT_RETURN };
 }
