@@ -1,6 +1,7 @@
 /**
  * Chooses the records of a partition that get a landmark (landmarks.ts), and stores these. Nothing tells a server of a restore, so it
- * takes each record that may be the first after one: the first since it has attached to the log, and any that follows a long pause.
+ * takes each record that may be the first after one: the first since it has attached to the log or its machine has resumed,
+ * and any that follows a long pause.
  */
 import type { Clock } from '@odradek/ports';
 import { SHARED_PRODUCER_ID } from '@odradek/protocol';
@@ -18,6 +19,8 @@ export const SERVER_AHEAD_MS = 10_000;
 const PAUSE_MS = 600_000;
 /** Among older records, compaction leaves pauses that never were. */
 const AGE_MS_MAX = 7 * 86_400_000;
+/** A machine that resumes from a snapshot of its memory sets only its wall clock forward, by more than this. */
+const JUMP_MS = 2000;
 const WAITING_MAX = 100_000;
 const RETRY_MS = 2000;
 
@@ -43,6 +46,8 @@ export class LandmarkWatch {
   #latestMs = 0;
   /** When the server has last seen the end of the log. */
   #endSeenMs = -Infinity;
+  /** How far the wall clock was ahead of the monotonic one at the last batch. */
+  #wallLeadMs = Infinity;
   /** The second of the last batch that was behind an earlier one. */
   #slowSecond: number | undefined;
   /** Not empty while they are being stored. */
@@ -73,7 +78,11 @@ export class LandmarkWatch {
 
   /** Comes before the batch's records. The server had come up to `before`. */
   onBatch(batch: BatchHeader, before: Checkpoint, hasCaughtUp: boolean): void {
-    const nowMs = this.#parts.clock.wallTimeMs();
+    const { clock } = this.#parts;
+    const nowMs = clock.wallTimeMs();
+    const wallLeadMs = nowMs - clock.monotonicMs();
+    if (wallLeadMs - this.#wallLeadMs > JUMP_MS) this.onAttached();
+    this.#wallLeadMs = wallLeadMs;
     const { baseOffset, maxTimestampMs } = batch;
     const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
     const timeMs = Math.min(maxTimestampMs, nowMs);
