@@ -9,6 +9,7 @@ import { dropMessages } from '../../packages/simulator/src/testing/client-page.t
 import {
   SECRET,
   SECRETS,
+  notes,
   start,
   tasks,
 } from '../../packages/simulator/src/testing/private-rows-world.ts';
@@ -62,21 +63,53 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
     await accepted(bob.room.update(tasks, 'a', { title: 'seen in public' }));
   });
 
-  it.each([true, false])(
-    'is refused if the page does not show the rows any more (noted: %s)',
-    async (isNoted) => {
+  it.each([
+    { isNoted: true, isReloaded: true },
+    { isNoted: false, isReloaded: true },
+    { isNoted: false, isReloaded: false },
+  ])(
+    'is refused if the page does not show the rows any more (noted: $isNoted, reloaded: $isReloaded)',
+    async ({ isNoted, isReloaded }) => {
       const { run, world, bob, rows, restore, refill, outcome } = await startHidden(isNoted);
       await run(bob.room.update(tasks, 'a', { title: SECRET }));
       rows.stop();
       await world.wait(SETTLING_MS);
       await restore();
       await refill();
-      bob.page.crash();
-      await bob.page.lead();
+      if (isReloaded) {
+        bob.page.crash();
+        await bob.page.lead();
+      }
       await bob.comeBack(SETTLING_MS);
       expect([await outcome(), bob.page.errors]).toEqual([[false, ['Superseded']], []]);
     },
   );
+
+  it('is refused if the page shows only a copy from before the backup', async () => {
+    const { run, world, ann, bob, accepted, restore, shownTo } = await start({
+      client: earlier,
+      isNoted: false,
+    });
+    async function showFor(name: string, work: () => Promise<void>) {
+      const rows = watched(bob.room.rows(earlier.topic(name, { keep: 'latest' })));
+      await work();
+      await world.wait(SETTLING_MS);
+      rows.stop();
+      await world.wait(SETTLING_MS);
+    }
+    await showFor(notes.name, async () => {});
+    await showFor(tasks.name, () => accepted(ann.room.update(tasks, 'a', { isPrivate: true })));
+    bob.page.setOffline(true);
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    await restore();
+    bob.page.crash();
+    await bob.page.lead();
+    await showFor(notes.name, bob.comeBack);
+    expect([(await shownTo('cat')).includes(SECRET), bob.refusals()]).toEqual([
+      false,
+      ['Superseded'],
+    ]);
+  });
 
   it.each([0, SETTLING_MS])(
     'is refused by another server than the one that has repaired the copy %i ms ago',
@@ -137,12 +170,12 @@ it('an earlier page stores a pending write that needs no row', async () => {
   expect([await outcome(), bob.front.getSnapshot().pending]).toEqual([[false, []], 0]);
 });
 
-it('an earlier page has nothing refused or held back after a restart', async () => {
+it('an earlier page has nothing refused after a restart, and waits only seconds', async () => {
   const { run, world, bob, refill, shownTo } = await startHidden();
   for (const [, write] of SECRETS) await run(write(bob.room));
   await whileStopped(world, async () => {});
   await refill();
-  await bob.comeBack(1000);
+  await bob.comeBack(4000);
   expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
   expect(await shownTo('ann')).toContain(SECRET);
 });

@@ -1,7 +1,7 @@
 /**
  * A page of 0.3.0 or earlier does not say what its user had seen when a write was made (admission/seen-basis.ts). But when it
  * connects, it names the positions of its copies, and sends its *backlog*: the writes that were pending. If a restore has undone
- * such a position, the user may have made these writes on rows that the log has lost.
+ * such a position, the user may have made these writes on rows that the log, or the database of its mutations, has lost.
  *
  * The page does not say where its backlog ends either. So all writes of the connection's first seconds count, and further ones for
  * as long as they are so many that the page may be holding back more. So do repeated writes, as which a page also marks those
@@ -14,6 +14,8 @@ import { problemOfRoom } from '../../records/keys.ts';
 import type { Position } from '../../records/room-record.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
 import type { SentWrite } from '../admission/validate-form.ts';
+import { mayShowLostRows } from '../log/database-losses.ts';
+import { hasDatabase, restartedMs } from '../log/lost-calls.ts';
 import { restoredMsOf } from '../log/restore-time.ts';
 import { isPositionUndone } from '../log/undone-states.ts';
 import { AwaitsLostWrite, type Write } from '../log/writes/write.ts';
@@ -59,12 +61,11 @@ export class Backlog {
   #endMs: number;
   /** The answers since a time, which is renewed after `QUIET_MS`. */
   #answered: { readonly sinceMs: number; writes: number; bytes: number } | undefined;
-  #unanswered: Set<Member> | undefined;
+  /** With the times of their arrival. */
+  #unanswered: Map<Member, number> | undefined;
   #unansweredBytes = 0;
   /** The positions that have yet to be compared with the log. */
   #unjudged: Map<string, NamedPosition> | undefined;
-  /** The lanes in which the page has named a position. */
-  #namedLanes: Set<string> | undefined;
   #undoneLanes: UndoneLanes | undefined;
   /** While rows say that lanes are undone, the server waits for the end of the backlog, and then for the answer to a ping. */
   #awaited: 'nothing' | 'end' | 'pong' | 'closed' = 'nothing';
@@ -111,17 +112,17 @@ export class Backlog {
     if (this.#isOver || position === undefined || problemOfRoom(room) !== undefined)
       return undefined;
     const topic = topicIn(message.topic);
-    if (!app.topics.has(topic) || !hasViews(app, room, topic)) return undefined;
+    if (!app.topics.has(topic)) return undefined;
+    const isOfEarlierRelease = !message.lists && !('awayMs' in message);
+    if (!hasViews(app, room, topic) && !(isOfEarlierRelease && hasDatabase(app, topic)))
+      return undefined;
     const key = `${nameOf({ room, topic })}|${position.offset}@${position.timestampMs}`;
-    const namedLanes = (this.#namedLanes ??= new Set());
-    if (namedLanes.size < POSITIONS_MAX) namedLanes.add(nameOf({ room, topic }));
     this.#unjudged ??= new Map();
     if (!this.#unjudged.has(key) && this.#unjudged.size < POSITIONS_MAX) {
       const { proofCount } = logs.of(topic, room).partition;
       this.#unjudged.set(key, { room, topic, position, proofCount });
     }
     // A later release connects for earlier tabs only rarely, so its positions are judged when one of these writes.
-    const isOfEarlierRelease = !message.lists && !('awayMs' in message);
     return isOfEarlierRelease ? this.#judge(key) : undefined;
   }
 
@@ -130,7 +131,7 @@ export class Backlog {
     // Later releases name their defaults.
     if (write.defaults !== undefined || (!write.isRepeated && this.#isOver)) return;
     if (this.#refused?.delete(contentOf(write))) return;
-    (this.#unanswered ??= new Set()).add(write);
+    (this.#unanswered ??= new Map()).set(write, this.#services.clock.monotonicMs());
     this.#unansweredBytes += write.bytes;
   }
 
@@ -159,28 +160,34 @@ export class Backlog {
     if (share >= BUSY_SHARE) this.#endMs = nowMs + QUIET_MS;
   }
 
-  /** Whether the page had seen what the lane has lost. Fails with `AwaitsLostWrite` while it may have yet to name that. */
-  async hasSeenLostRecords(lane: Lane & Pick<SentWrite, 'isRepeated'>): Promise<boolean> {
+  /** Whether the page had seen what the write's lane has lost. Fails with `AwaitsLostWrite` while it may have yet to name that. */
+  async hasSeenLostRecords(write: Member): Promise<boolean> {
     const { clock, logs } = this.#services;
-    const name = nameOf(lane);
+    const name = nameOf(write);
     for (const [key, named] of this.#unjudged ?? [])
       if (nameOf(named) === name) await this.#judge(key);
-    const isUndone = await this.#usedLanes().has(lane);
+    const isUndone = await this.#usedLanes().has(write);
     this.#awaitEnd();
     if (isUndone) return true;
     if (clock.monotonicMs() - this.#lastCheckMs >= NEXT_CHECK_MS) return false;
-    // Not every restore is noted, so a write from before this connection waits for a first position in any case.
-    const lacksPosition = lane.isRepeated && !this.#namedLanes?.has(name);
-    const { partition } = logs.of(lane.topic, lane.room);
-    if (!lacksPosition && (await restoredMsOf(partition)) === 0) return false;
+    // Not every restore is noted, and any unused copy may be the newest. So a write from before this connection waits in any case.
+    const arrivedMs = this.#unanswered?.get(write) ?? this.#startMs;
+    const wasPending = write.isRepeated || arrivedMs - this.#startMs < NEXT_CHECK_MS;
+    const { partition } = logs.of(write.topic, write.room);
+    if (!wasPending && (await restoredMsOf(partition)) === 0) return false;
     throw new AwaitsLostWrite({ isBrief: true });
+  }
+
+  /** The same for a call in a database. One that has run without a break has lost nothing, whatever the log has. */
+  async hasSeenLostChanges(call: Member): Promise<boolean> {
+    const hasRestarted = (await restartedMs(this.#services, call.topic)) !== undefined;
+    return hasRestarted && this.hasSeenLostRecords(call);
   }
 
   close(): void {
     this.#awaited = 'closed';
     this.#unanswered = undefined;
     this.#unjudged = undefined;
-    this.#namedLanes = undefined;
     this.#refused = undefined;
   }
 
@@ -201,9 +208,12 @@ export class Backlog {
   }
 
   async #compare(key: string, named: NamedPosition): Promise<void> {
-    const { partition } = this.#services.logs.of(named.topic, named.room);
-    if (await isPositionUndone(partition, named.position, named.proofCount))
-      await this.#usedLanes().add(named);
+    const { app, logs } = this.#services;
+    const { topic, room, position, proofCount } = named;
+    const isUndone =
+      (await isPositionUndone(logs.of(topic, room).partition, position, proofCount)) ||
+      (hasDatabase(app, topic) && (await mayShowLostRows(logs, named, position)));
+    if (isUndone) await this.#usedLanes().add(named);
     this.#awaitEnd();
     this.#unjudged?.delete(key);
   }

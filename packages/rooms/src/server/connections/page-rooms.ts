@@ -7,6 +7,7 @@ import type { HiddenNotice } from '../readers/queries/hidden-notice.ts';
 import { hasAnyView } from '../readers/queries/query-names.ts';
 import { SmallMap } from '../small-map.ts';
 import { COSTS } from '../users/accounts.ts';
+import { hasDatabase } from '../log/lost-calls.ts';
 import type { Writer } from '../log/writes/write.ts';
 import { Backlog } from './backlog.ts';
 import { Membership, type MembershipOwner } from './membership.ts';
@@ -81,7 +82,8 @@ export class PageRooms implements MembershipOwner {
     this.#page = page;
     this.#writer = writer;
     this.#reads = new PageReads(page);
-    if (hasAnyView(page.services.app)) this.#backlog = new Backlog(page, writer.key);
+    const { app } = page.services;
+    if (hasAnyView(app) || hasDatabase(app)) this.#backlog = new Backlog(page, writer.key);
   }
 
   /** A page without waiting writes may always send one, so that it never depends on the user's other pages. */

@@ -12,6 +12,7 @@ import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
+import { UNDONE } from '../admission/mutations/undone-calls.ts';
 import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
 import type { WritePlan } from '../admission/write-plan.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -321,9 +322,20 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
 
   #authorizeCall(): Promise<CallVerdict> {
     const authorize = (forbidden?: Refused) => authorizeCall(this, this, this.#runner, forbidden);
+    const { backlog } = this.#owner;
+    if (this.scope === 'outside' && this.acceptedMs === undefined && backlog?.has(this))
+      return this.#whyRefusedInBacklog(backlog).then(authorize);
     if (!this.#isJudgedOutside) return authorize();
     const forbidden = this.#whyForbidden();
     return forbidden instanceof Promise ? forbidden.then(authorize) : authorize(forbidden);
+  }
+
+  /** For a pending call in a database, of a page that cannot say what its user had seen. */
+  async #whyRefusedInBacklog(backlog: Backlog): Promise<Refused | undefined> {
+    const forbidden = this.#isJudgedOutside ? await this.#whyForbidden() : undefined;
+    if (forbidden !== undefined || !(await backlog.hasSeenLostChanges(this))) return forbidden;
+    this.isUndone = true;
+    return UNDONE;
   }
 
   /** An earlier attempt may have committed before the user lost the room. So only the database can make a refusal true. */

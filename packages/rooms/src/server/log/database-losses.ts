@@ -3,11 +3,13 @@
  * (lost-calls.ts). The loss is *mended* when the rooms follow the restored tables again.
  */
 import type { Clock } from '@odradek/ports';
+import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
+import { hasNoRowBehind } from '../../store/state/rooms.ts';
 import type { RoomLogs } from './room-logs.ts';
-import { ROOM, notesOf, readNotes, type Note } from './lost-calls.ts';
+import { ROOM, notesOf, readNotes, type DatabaseLoss, type Note } from './lost-calls.ts';
 
 /** The unit of a page's time bound (client/undone.ts). */
-export const SECOND_MS = 1000;
+const SECOND_MS = 1000;
 
 export interface Unmended {
   readonly incarnation: string;
@@ -51,4 +53,29 @@ export async function noteOf(logs: RoomLogs, incarnation: string): Promise<Note 
   if (notes.length === 0 || notes.some(isIt)) return notes.find(isIt);
   const error = new Error('the database was restarted or restored, and no bridge has seen it yet');
   throw Object.assign(error, { retriable: true });
+}
+
+/** Whether a state with this time bound is from between the backup and the mending. */
+export const isDuring = ({ fromMs, mendedMs = Infinity }: DatabaseLoss, boundMs: number): boolean =>
+  boundMs + SECOND_MS > fromMs && boundMs < mendedMs;
+
+/** Whether a copy of a room's rows may have changes that the database has lost. */
+export async function mayShowLostRows(
+  logs: RoomLogs,
+  { topic, room }: { readonly topic: string; readonly room: string },
+  { offset, timestampMs }: Position,
+): Promise<boolean> {
+  const timeMs =
+    timestampMs < STAMPED_MIN
+      ? timestampMs
+      : Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
+  const losses = [...(await readNotes(logs)).values()]
+    .flatMap((note) => note.losses ?? [])
+    .filter((loss) => loss.topics.includes(topic) && isDuring(loss, timeMs));
+  if (losses.length === 0) return false;
+  if (losses.some(({ mendedMs }) => mendedMs === undefined)) return true;
+  // The position of a quiet room keeps its time after the mending.
+  return logs
+    .of(topic, room)
+    .partition.ask(({ rooms }) => !hasNoRowBehind(rooms.get(room), offset));
 }

@@ -140,6 +140,11 @@ function lastRestartOf(notes: ReadonlyMap<string, Note>): number | undefined {
   return times.length > 0 ? Math.max(...times) : undefined;
 }
 
+/** Whether any mutation, or any of this topic, runs in a database. */
+export function hasDatabase(app: App, topic?: string): boolean {
+  return app.mutations !== undefined && databasesOf(app, topic).length > 0;
+}
+
 function databasesOf(app: App, topic?: string): CallRecords[] {
   const databases = new Set<CallRecords>();
   for (const mutation of app.mutations?.values() ?? [])

@@ -5,7 +5,7 @@
  */
 import type { Confinement } from '../../../mutations/outside-call.ts';
 import { splitName } from '../../../queries/tables.ts';
-import { SECOND_MS, noteOf } from '../../log/database-losses.ts';
+import { isDuring, noteOf } from '../../log/database-losses.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
@@ -14,7 +14,7 @@ import type { Services } from '../../services.ts';
 import { shownBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
 
-const UNDONE: Refused = {
+export const UNDONE: Refused = {
   errorName: 'Superseded',
   reason: 'a restore has taken back changes that this page may have shown when the call was made',
 };
@@ -48,12 +48,10 @@ export async function whyUndone(
   // An accepted call gets here only if the database has lost it.
   let isConfined = write.acceptedMs !== undefined;
   for (const loss of note?.losses ?? []) {
-    const { topics, fromMs, foundMs, mendedMs = Infinity } = loss;
+    const { topics, fromMs, foundMs } = loss;
     // A page that says nothing had made the call by the time of its arrival.
     const isAffected =
-      boundMs === undefined
-        ? atMs >= fromMs && atMs < foundMs
-        : boundMs + SECOND_MS > fromMs && boundMs < mendedMs;
+      boundMs === undefined ? atMs >= fromMs && atMs < foundMs : isDuring(loss, boundMs);
     if (isAffected && topics.includes(write.topic)) return UNDONE;
     isConfined ||= isAffected;
   }
