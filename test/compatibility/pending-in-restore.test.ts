@@ -9,7 +9,6 @@ import { dropMessages } from '../../packages/simulator/src/testing/client-page.t
 import {
   SECRET,
   SECRETS,
-  notes,
   start,
   tasks,
 } from '../../packages/simulator/src/testing/private-rows-world.ts';
@@ -86,25 +85,31 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
   );
 
   it('is refused if the page shows only a copy from before the backup', async () => {
+    const files = await storedData<StoredFiles>('query-client-2050c415');
+    const client = await import(`data:text/javascript;base64,${files['client.mjs']}`);
     const { run, world, ann, bob, accepted, restore, shownTo } = await start({
-      client: earlier,
+      client,
       isNoted: false,
     });
-    async function showFor(name: string, work: () => Promise<void>) {
-      const rows = watched(bob.room.rows(earlier.topic(name, { keep: 'latest' })));
+    const own = client.topic('tasks', { keep: 'latest' });
+    async function showFor(store: Parameters<typeof watched>[0], work: () => Promise<void>) {
+      const rows = watched(store);
+      await world.wait(SETTLING_MS);
       await work();
       await world.wait(SETTLING_MS);
       rows.stop();
       await world.wait(SETTLING_MS);
     }
-    await showFor(notes.name, async () => {});
-    await showFor(tasks.name, () => accepted(ann.room.update(tasks, 'a', { isPrivate: true })));
+    await showFor(bob.room.rows(own), async () => {});
+    await showFor(client.query(bob.room, own, { key: 'a' }), () =>
+      accepted(ann.room.update(tasks, 'a', { isPrivate: true })),
+    );
     bob.page.setOffline(true);
     await run(bob.room.update(tasks, 'a', { title: SECRET }));
     await restore();
     bob.page.crash();
     await bob.page.lead();
-    await showFor(notes.name, bob.comeBack);
+    await showFor(bob.room.rows(own), bob.comeBack);
     expect([(await shownTo('cat')).includes(SECRET), bob.refusals()]).toEqual([
       false,
       ['Superseded'],
