@@ -84,6 +84,8 @@ async function start({ servers = 1, limits = {} as LimitOptions } = {}) {
   const room = server.room(ROOM);
   await run(room.publish(work, { key: 'a', value: { owner: 'tom', price: PRICE } }));
   const page = await WirePage.open(world, 'tom');
+  // This page writes as one of 0.3.0, whose first writes wait for its positions and are judged several times.
+  await world.wait(3000);
   let sequence = 0;
   async function send(body: Uint8Array, more = {}): Promise<string> {
     page.send({ type: 'write', sequence: ++sequence, room: ROOM, topic: 'work', ...more }, body);
