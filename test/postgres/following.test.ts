@@ -711,8 +711,7 @@ it('follows a migration and a script, and lets no preview undo them', async () =
   client.on('notice', ({ message }) => warnings.push(message));
   await client.query(await db.sql.syncTable('orders', ALL)).finally(() => client.release(true));
   expect(warnings.join()).toContain('a running server has called syncTable for public.orders');
-  await expect(preview.bridge.caughtUp()).rejects.toThrow('a database of its own');
-  expect(await production.rows()).toEqual(OPEN);
+  expect([await preview.rows(), await production.rows()]).toEqual([OPEN, OPEN]);
   await preview.stop();
 
   const script = elsewhere();

@@ -25,9 +25,12 @@ export function withHidingMigrations(declaration: Declaration, survey: Survey): 
     const stored = definitionOf(survey.stored, declared);
     if (stored === undefined || !isOfLaterMigration(stored, declaration)) return declared;
     const { isOfMigration: _, ...migrated } = stored;
-    return hides(migrated, declared, survey) ? migrated : declared;
+    // With the time of the migration, other logs would take it for a change by this one, and production would undo it as a preview's.
+    return hides(migrated, declared, survey)
+      ? { ...migrated, setAtMs: declared.setAtMs }
+      : declared;
   });
   if (synced.every((it, at) => it === declaration.synced[at])) return declaration;
-  // With the time of the migration, it could overtake the calls of a server whose bridge has yet to start.
+  // A later time could overtake the calls of a server whose bridge has yet to start.
   return { atMs: declaration.atMs + 1, synced, ended: declaration.ended };
 }
