@@ -124,7 +124,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   flight. So with flush on, it has to wait for the broker's flush after every 80 KiB. The row \`raw append+flush\` shows
   how fast this machine can be with only five batches in flight. For that row, a minimal server replaces the broker,
   and the same requests come from a client that needs almost no CPU time. The consumer reads several GB from the start
-  of a topic, so a part of them comes from the disk and not from the page cache.
+  of a topic, so a part of them may come from the disk and not from the page cache.
 - **10,000 partitions.** Every partition has its own XState actor (a running state machine), folder and files. The
   broker creates the folder only at the first write to the partition. So the time for creating the folders appears in
   the table \`first write to each\`, not in the table \`create\`. The row \`raw file calls\` creates, reads and flushes
