@@ -56,11 +56,10 @@ export async function isPositionUndone(
     const boundMs = Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
     const claimed = { partition, proofCount, boundMs };
     if (!(await isUndoneUpTo(claimed, offset))) return false;
-    // This time is no true bound if the clock of another server is ahead.
-    const isCertain = await isUndoneUpTo(
-      { ...claimed, boundMs: boundMs + SERVER_AHEAD_MS },
-      offset,
-    );
+    // This time is no true bound if the clock of another server is ahead. Landmarks allow for that, but records do not.
+    const isCertain =
+      (await partition.landmarks?.isLater(offset, boundMs)) ||
+      (await isUndoneUpTo({ ...claimed, boundMs: boundMs + SERVER_AHEAD_MS }, offset));
     return isCertain || (await restoredMsOf(partition)) > boundMs;
   }
   if (!(await partition.reach(offset, proofCount))) return true;
