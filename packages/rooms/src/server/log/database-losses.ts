@@ -3,10 +3,11 @@
  * (lost-calls.ts). The loss is *mended* when the rooms follow the restored tables again.
  */
 import type { Clock } from '@odradek/ports';
-import { STAMPED_MIN, STAMPS, type Position } from '../../records/room-record.ts';
+import type { Position } from '../../records/room-record.ts';
 import { hasNoRowBehind } from '../../store/state/rooms.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { ROOM, notesOf, readNotes, type DatabaseLoss, type Note } from './lost-calls.ts';
+import { unstampedMs } from './undone-states.ts';
 
 /** The unit of a page's time bound (client/undone.ts). */
 const SECOND_MS = 1000;
@@ -65,10 +66,7 @@ export async function mayShowLostRows(
   { topic, room }: { readonly topic: string; readonly room: string },
   { offset, timestampMs }: Position,
 ): Promise<boolean> {
-  const timeMs =
-    timestampMs < STAMPED_MIN
-      ? timestampMs
-      : Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
+  const timeMs = unstampedMs(timestampMs);
   const losses = [...(await readNotes(logs)).values()]
     .flatMap((note) => note.losses ?? [])
     .filter((loss) => loss.topics.includes(topic) && isDuring(loss, timeMs));

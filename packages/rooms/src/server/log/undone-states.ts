@@ -16,6 +16,12 @@ export interface Claimed {
   readonly boundMs: number;
 }
 
+/** The time of a position. Under a view, that is the start of its second. */
+export const unstampedMs = (timestampMs: number): number =>
+  timestampMs < STAMPED_MIN
+    ? timestampMs
+    : Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
+
 async function recordAt(
   partition: FollowedPartition,
   offset: number,
@@ -53,7 +59,7 @@ export async function isPositionUndone(
   proofCount: number,
 ): Promise<boolean> {
   if (timestampMs >= STAMPED_MIN) {
-    const boundMs = Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
+    const boundMs = unstampedMs(timestampMs);
     const claimed = { partition, proofCount, boundMs };
     if (!(await isUndoneUpTo(claimed, offset))) return false;
     // This time is no true bound if the clock of another server is ahead. Landmarks allow for that, but records do not.
