@@ -78,6 +78,8 @@ export class Device {
   wasErased = false;
   /** The earlier client keeps the receipts of erased writes, and may take them for lost at each later restore. */
   lossReportsMax = 0;
+  /** After a restore, the server refuses the earlier client's writes until a connection has outlasted its backlog. */
+  isInDoubt = false;
   readonly #sieves = new Map<string, Sieve>();
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {

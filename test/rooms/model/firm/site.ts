@@ -25,6 +25,7 @@ import {
 /** The first is always in the office. The last has the earlier client. */
 export const NAMES = ['olga', 'tim', 'tara', 'otto'];
 const QUIET_MS = 2500;
+const BACKLOG_MS = 10_000;
 
 export class Site {
   readonly world: RoomsWorld;
@@ -125,6 +126,15 @@ export class Site {
     for (const device of this.devices) device.recent = device.isOnline ? [device.copy] : [];
   }
 
+  /** For a page that is online. */
+  async outlastBacklog(device: Device): Promise<void> {
+    for (let dials; dials !== device.page.dialedAtMs.length;) {
+      dials = device.page.dialedAtMs.length;
+      await this.world.wait(BACKLOG_MS);
+    }
+    device.isInDoubt = false;
+  }
+
   /** Returns the function that restores the product and the model. No page may write in between, because it would send that again. */
   async backUp(): Promise<() => Promise<void>> {
     const firm = structuredClone(this.firm);
@@ -136,6 +146,7 @@ export class Site {
       this.firm = firm;
       for (const device of this.devices)
         if (device.isEarlier && device.wasErased) device.lossReportsMax++;
+      for (const device of this.devices) device.isInDoubt = device.isEarlier;
       for (const { past, undone } of this.devices)
         for (const state of past) if (!kept.has(state)) undone.add(state);
       this.show();
