@@ -30,6 +30,7 @@ if (given.list) {
   for (const { name, what } of CAMPAIGNS) print(`${name.padEnd(16)} ${what}`);
   process.exit(0);
 }
+if (process.platform === 'win32') stop('a campaign cannot end its processes on Windows: use WSL');
 const wanted = given.minutes ?? minutesTakenByNpm() ?? MINUTES_DEFAULT;
 const minutes = Number(wanted);
 if (!(minutes > 0)) stop(`--minutes ${wanted} is not a number above 0`);

@@ -1,8 +1,11 @@
-// Tests how a campaign records the seeds that have failed.
-import { readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+// Tests how a campaign records the seeds that have failed, and how a turn ends its processes.
+import { spawn } from 'node:child_process';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { formatSeeds } from './campaign/record.mjs';
-import { failedSeedsIn } from './campaign/turn.mjs';
+import { endTurns, failedSeedsIn, run } from './campaign/turn.mjs';
 
 it('records the seeds of the rounds that have failed', () => {
   const output = [
@@ -22,4 +25,67 @@ it.each(['out of memory', 'FAILED  a.test.ts > one\nFAILED  a.test.ts > another'
 it('writes the seeds in the format of the committed file', () => {
   const text = readFileSync(new URL('../test/failed-seeds.json', import.meta.url), 'utf8');
   expect(formatSeeds(JSON.parse(text))).toBe(text);
+});
+
+describe.runIf(process.platform === 'linux')('a turn', () => {
+  const IDLE = 'setTimeout(() => {}, 60_000)';
+
+  function isAlive(pid) {
+    try {
+      return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
+    } catch {
+      return false;
+    }
+  }
+
+  /** Starts a turn that detaches a server, and a process that does not belong to the turn. */
+  async function start({ server = IDLE, options = {}, afterwards = IDLE }) {
+    const folder = mkdtempSync(join(tmpdir(), 'odradek-turn-'));
+    const file = join(folder, 'pid');
+    const announce = `fs.writeFileSync('${file}~', String(process.pid)); fs.renameSync('${file}~', '${file}')`;
+    const args = JSON.stringify(['-e', `${server}; ${announce}`]);
+    const settings = JSON.stringify({ detached: true, stdio: 'ignore', ...options });
+    const script = `
+      process.on('SIGTERM', () => process.exit(0));
+      child_process.spawn(process.execPath, ${args}, ${settings}).unref();
+      while (!fs.existsSync('${file}')) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+      ${afterwards}`;
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    const result = run(['-e', script]);
+    const stranger = spawn(process.execPath, ['-e', IDLE], { detached: true, stdio: 'ignore' });
+    onTestFinished(() => {
+      vi.useRealTimers();
+      stranger.kill();
+      rmSync(folder, { recursive: true });
+    });
+    await vi.waitUntil(() => existsSync(file), { timeout: 20_000 });
+    const pid = Number(readFileSync(file, 'utf8'));
+    return { result, survivors: () => [pid, stranger.pid].filter(isAlive), stranger };
+  }
+
+  it.each([
+    ['a detached process', {}],
+    ['one with an environment of its own', { options: { env: {} } }],
+    ['one that ignores SIGTERM', { server: `process.on('SIGTERM', () => {}); ${IDLE}` }],
+  ])('fails at its time limit, and ends %s but no other', { timeout: 30_000 }, async (_, how) => {
+    const { result, survivors, stranger } = await start(how);
+    vi.runOnlyPendingTimers();
+    const { code } = await result;
+    expect(survivors()).toEqual([stranger.pid]);
+    expect(code).not.toBe(0);
+  });
+
+  it('ends a process that it has left behind with its output', { timeout: 30_000 }, async () => {
+    const how = { options: { stdio: 'inherit' }, afterwards: '' };
+    const { result, survivors, stranger } = await start(how);
+    expect(await result).toMatchObject({ code: 0 });
+    expect(survivors()).toEqual([stranger.pid]);
+  });
+
+  it('ends its processes when the campaign is interrupted', { timeout: 30_000 }, async () => {
+    const { result, survivors, stranger } = await start({});
+    endTurns();
+    expect(survivors()).toEqual([stranger.pid]);
+    await result;
+  });
 });

@@ -6,10 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';
 import { OPTIMIZE_LATER } from '../v8-flags.mjs';
+import { TurnProcesses } from './processes.mjs';
 
 const OUTPUT_KEPT = 64 * 1024;
 /** The time limit of a turn. A turn that exceeds it is ended, and counts as failed. */
 const TURN_MS_MAX = 30 * 60_000;
+/** How often a turn looks for its processes while their parents are alive. */
+const WATCH_EVERY_MS = 2_000;
 /**
  * Several turns run at the same time, so V8 uses only one thread for each simulation. Most objects of a simulation are
  * short-lived, so V8's young generation is large.
@@ -29,7 +32,7 @@ export function runTurn(campaign, seed) {
 }
 
 export function endTurns() {
-  for (const child of running) process.kill(-child.pid, 'SIGTERM');
+  for (const processes of running) processes.end();
 }
 
 /** `otherSeeds` run in the same process, because a new process is slow until V8 has optimized the code. */
@@ -128,26 +131,47 @@ function figuresIn(file) {
   return sums;
 }
 
-/** Runs a process in its own process group, so that `endTurns` also ends its brokers and browsers. */
-function run(args, variables = {}) {
+/** Runs a process. When it exits or exceeds the time limit, all processes that it has started are ended, too. */
+export function run(args, variables = {}) {
   return new Promise((resolve) => {
+    const processes = new TurnProcesses();
     const child = spawn(process.execPath, args, {
       cwd: root,
-      env: { ...process.env, ...variables },
+      env: { ...process.env, ...variables, ...processes.variables },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
-    running.add(child);
-    const timer = setTimeout(() => process.kill(-child.pid, 'SIGTERM'), TURN_MS_MAX);
+    processes.begin(child.pid);
+    running.add(processes);
     let output = '';
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text) => {
         output = `${output}${text}`.slice(-OUTPUT_KEPT);
       });
-    child.on('close', (code, signal) => {
-      clearTimeout(timer);
-      running.delete(child);
-      resolve({ code: code ?? signal, output });
+    const watch = setInterval(() => processes.find(), WATCH_EVERY_MS);
+    const timer = setTimeout(() => {
+      const left = processes.end();
+      // A process that has escaped may hold the output open.
+      child.stdout.destroy();
+      child.stderr.destroy();
+      finish('a timeout', left);
+    }, TURN_MS_MAX);
+    let survivors = [];
+    child.on('exit', () => {
+      survivors = processes.end();
     });
+    child.on('close', (code, signal) => finish(code ?? signal, survivors));
+
+    function finish(code, left) {
+      clearInterval(watch);
+      clearTimeout(timer);
+      running.delete(processes);
+      if (left.length === 0) resolve({ code, output });
+      else
+        resolve({
+          code: code || 1,
+          output: `${output}\ncannot end the processes ${left.join(', ')}`,
+        });
+    }
   });
 }
