@@ -4,7 +4,7 @@
  */
 import { ConnectionLost, Producer, readTopic } from '@odradek/client';
 import { ErrorCode, batchesIn, buildBatch, crc32cJs, utf8Decode } from '@odradek/protocol';
-import type { Body, produceRequest } from '@odradek/protocol';
+import type { Body, MetadataResponse, produceRequest } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
 import { produceApi } from '../../packages/client/src/cluster/api.ts';
 import { text } from './outbox-setup.ts';
@@ -35,6 +35,20 @@ async function loseTwo(setup: VirtualSetup): Promise<void> {
   await setup.publish('t', 'b', 'c');
   await setup.stopSender();
   await setup.restore(backup);
+}
+
+/** Repeats the last record of the journal without the fields that earlier releases lack. */
+async function makeJournalEarlier(setup: VirtualSetup): Promise<void> {
+  const topic = setup.outbox.topics.journal;
+  const options = { topic, from: { at: 'earliest' }, until: { at: 'latest' } } as const;
+  let last = '';
+  for await (const records of readTopic(setup.local(), options))
+    last = utf8Decode(records.at(-1)!.value!);
+  const added = new Set(['mark', 'older', 'firstSequence', 'sentAtMs']);
+  const earlier = JSON.stringify(JSON.parse(last), (key, value: unknown) =>
+    added.has(key) ? undefined : key === 'expectedOffset' ? (value as number) + 1 : value,
+  );
+  await new Producer(setup.local()).send(topic, { value: text(earlier) });
 }
 
 /** Another producer that has the same id writes one record. */
@@ -198,6 +212,7 @@ describe('after a restore, an outbox', () => {
       await setup.publish('t', 'd');
       expect(await setup.values('t')).toEqual(['a', 'x', 'y', 'z', 'd']);
       expect(setup.outbox.getSnapshot().notices).toMatchObject([
+        { kind: 'restoreUnchecked' },
         { kind: 'serverWentBack', resent: [], lost: [range(0, 2)] },
       ]);
     }));
@@ -217,6 +232,7 @@ describe('after a restore, an outbox', () => {
       await setup.rest();
       expect(await setup.values('t')).toEqual(['old', 'x', 'y', 'a']);
       expect(setup.outbox.getSnapshot().notices).toMatchObject([
+        { kind: 'restoreUnchecked' },
         { kind: 'serverWentBack', resent: [range(0, 0)], lost: [] },
       ]);
     }));
@@ -246,7 +262,7 @@ describe('after a restore, an outbox', () => {
       await setup.beginEpoch('t', 10);
       setup.startSender();
       await setup.rest();
-      expect(kinds(setup)).toEqual(['serverWentBack']);
+      expect(kinds(setup)).toEqual(['restoreUnchecked', 'serverWentBack']);
     }));
 
   it.each([
@@ -301,7 +317,10 @@ describe('after a restore, an outbox', () => {
       await producer.close();
       setup.startSender();
       await setup.rest();
-      expect([await setup.values('t'), kinds(setup)]).toEqual([['ahead', 'a', 'further'], []]);
+      expect([await setup.values('t'), kinds(setup)]).toEqual([
+        ['ahead', 'a', 'further'],
+        ['restoreUnchecked'],
+      ]);
     }));
 
   it('names the records of a topic that was created after the backup, and again since', () =>
@@ -358,21 +377,95 @@ describe('after a restore, an outbox', () => {
         configs: { 'compression.type': 'gzip' },
       });
       await loseTwo(setup);
-      const topic = setup.outbox.topics.journal;
-      const options = { topic, from: { at: 'earliest' }, until: { at: 'latest' } } as const;
-      let last = '';
-      for await (const records of readTopic(setup.local(), options))
-        last = utf8Decode(records.at(-1)!.value!);
-      const added = new Set(['mark', 'older', 'firstSequence', 'sentAtMs']);
-      const earlier = JSON.stringify(JSON.parse(last), (key, value: unknown) =>
-        added.has(key) ? undefined : key === 'expectedOffset' ? (value as number) + 1 : value,
-      );
-      await new Producer(setup.local()).send(topic, { value: text(earlier) });
+      await makeJournalEarlier(setup);
       await setup.write('t', 'x', 'y');
       setup.startSender();
       await setup.rest();
       expect(await setup.values('t')).toEqual(['a', 'x', 'y', 'b', 'c']);
     }));
+});
+
+describe('an outbox that cannot check for a restore', () => {
+  const unchecked = (advice: RegExp) => ({
+    kind: 'restoreUnchecked',
+    message: expect.stringMatching(advice) as string,
+    atMs: expect.any(Number) as number,
+  });
+
+  it('says so with the first batch, and once for each topic, if the user may not read', () =>
+    VirtualSetup.run(async (setup) => {
+      const notices = [unchecked(/ t: .*right to read/), unchecked(/ u: .*right to read/)];
+      setup.imitation = writeOnly;
+      setup.startSender();
+      await setup.publish('t', 'a');
+      await setup.publish('u', 'a');
+      const first = setup.outbox.getSnapshot().notices;
+      expect(first).toEqual(notices);
+      await setup.pass(5_000);
+      setup.sender!.reachable();
+      await setup.publish('t', 'b', 'c');
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual(first);
+      await setup.stopSender();
+      setup.startSender();
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual(first);
+      expect(await setup.values('t')).toEqual(['a', 'b', 'c']);
+    }));
+
+  it('says so when it misses a loss, because it had noted nothing about the batch', () =>
+    VirtualSetup.run(async (setup) => {
+      await loseTwo(setup);
+      await setup.write('t', 'x', 'y', 'z');
+      setup.imitation = writeOnly;
+      setup.startSender();
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual([unchecked(/right to read/)]);
+    }));
+
+  it('says so if an earlier release has kept nothing about the last batch', () =>
+    VirtualSetup.run(async (setup) => {
+      setup.startSender();
+      await setup.publish('t', 'a');
+      const record = { value: text('filler') };
+      await Promise.all(Array.from({ length: 1100 }, () => setup.outbox.append('busy', record)));
+      await setup.outbox.flush();
+      await setup.rest();
+      await setup.stopSender();
+      await makeJournalEarlier(setup);
+      setup.startSender();
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual([unchecked(/ t: an earlier release/)]);
+    }));
+
+  it('says so if the user has lost all rights to the topic', () =>
+    VirtualSetup.run(async (setup) => {
+      await loseTwo(setup);
+      setup.imitation = async (api, _, pass) => {
+        if (api !== 'Metadata') return pass();
+        const answer = (await pass()) as MetadataResponse;
+        const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+        return { ...answer, topics: answer.topics.map((topic) => ({ ...topic, errorCode })) };
+      };
+      setup.startSender();
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual([unchecked(/right to read/)]);
+    }));
+
+  it('says so if compaction has emptied the offsets of its last batch long after it was sent', () =>
+    VirtualSetup.run(async (setup) => {
+      await setup.admin.createTopic({ name: 't', partitions: 1, configs: COMPACT });
+      await loseTwo(setup);
+      setup.clock.suspend(2 * DAY_MS);
+      const producer = new Producer(setup.server());
+      for (let n = 0; n < 6; n++) {
+        await producer.send('t', { key: text('x'), value: text('x') });
+        await setup.pass(2_000);
+      }
+      setup.startSender();
+      await setup.rest();
+      expect(setup.outbox.getSnapshot().notices).toEqual([unchecked(/min.compaction.lag.ms/)]);
+    }, CLEANING));
 });
 
 describe('on a server that gives its producer id to somebody else too, an outbox', () => {
@@ -406,7 +499,7 @@ describe('without a loss, an outbox', () => {
     ['compaction', COMPACT, 0],
     ['compaction, after the producer has expired', COMPACT, 2 * DAY_MS],
     ['retention', { 'retention.ms': '1000', 'segment.ms': '100' }, 0],
-  ])('reports nothing and sends nothing twice after %s', (_, configs, awayMs) =>
+  ])('reports no loss and sends nothing twice after %s', (_, configs, awayMs) =>
     VirtualSetup.run(async (setup) => {
       await setup.admin.createTopic({ name: 't', partitions: 1, configs });
       setup.startSender();
@@ -428,7 +521,7 @@ describe('without a loss, an outbox', () => {
       setup.startSender();
       await setup.rest();
       expect(setup.asked).not.toContain('Produce');
-      expect(kinds(setup)).toEqual([]);
+      expect(kinds(setup)).toEqual(awayMs > 0 ? ['restoreUnchecked'] : []);
     }, CLEANING),
   );
 

@@ -7,7 +7,8 @@ export type NoticeKind =
   | 'topicRecreated'
   | 'clusterChanged'
   | 'topicMissing'
-  | 'storageCleared';
+  | 'storageCleared'
+  | 'restoreUnchecked';
 
 /**
  * The records that were sent to one partition, and whose `localOffset` is at least `first` and at most `last`. Records
@@ -39,8 +40,12 @@ export type UndatedNotice = Omit<Notice, 'atMs'>;
 
 const NOTICES_MAX = 20;
 
-/** Returns the latest notices. Those that name no records are dropped first. */
-export function latestNotices(notices: readonly Notice[]): readonly Notice[] {
+/** Returns the latest notices. Those that name no records are dropped first. A warning that a later sender repeats counts once. */
+export function latestNotices(all: readonly Notice[]): readonly Notice[] {
+  const notices = all.filter(
+    ({ kind, message }, at) =>
+      kind !== 'restoreUnchecked' || all.findIndex((it) => it.message === message) === at,
+  );
   let excess = notices.length - NOTICES_MAX;
   return notices
     .filter(({ resent, lost }, at) => {

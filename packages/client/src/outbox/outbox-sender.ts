@@ -133,6 +133,8 @@ export class OutboxSender {
   #nextEntry: Promise<void> | undefined;
   #idleChecksLeft = IDLE_CHECKS_MAX;
   #trimmedTo = 0;
+  /** How many warnings of the check are in the journal. */
+  #warnedCount = 0;
 
   constructor(local: Cluster, upstream: Cluster, options: OutboxSenderOptions = {}) {
     checkOptions('OutboxSender', options, SENDER_OPTIONS);
@@ -370,12 +372,16 @@ export class OutboxSender {
   }
 
   async #write(events: readonly JournalEvent[], undated: readonly UndatedNotice[]): Promise<void> {
-    if (events.length === 0) return;
+    const warnings = [...this.#sentCheck.warnings]
+      .slice(this.#warnedCount)
+      .map((message): UndatedNotice => ({ kind: 'restoreUnchecked', message }));
+    if (events.length + warnings.length === 0) return;
     const ledger = events.reduce(checkedReplay, this.#ledger);
     const atMs = this.#local.host.clock.wallTimeMs();
-    const notices = undated.map((notice) => ({ ...notice, atMs }));
+    const notices = [...warnings, ...undated].map((notice) => ({ ...notice, atMs }));
     await this.#journal.write({ events, notices, ledger });
     this.#ledger = ledger;
+    this.#warnedCount += warnings.length;
   }
 
   async #nextEntries(): Promise<readonly OutboxEntry[]> {

@@ -54,7 +54,13 @@ const READS_MAX = 24;
 /** Compaction keeps the header of a producer's last batch for `producer.id.expiration.ms`, by default twice as long. */
 const HEADER_KEPT_MS = 12 * 3_600_000;
 
+const GIVE_READ = 'give the user the right to read it';
+const DELAY_COMPACTION = 'compaction has removed the last ones, so raise min.compaction.lag.ms';
+const SEND_AGAIN = 'an earlier release has sent the last ones, so send a new one';
+
 export class SentCheck {
+  /** The messages about what cannot be checked, in the order in which they arose. */
+  readonly warnings = new Set<string>();
   readonly #options: SentCheckOptions;
   /** The partitions that were checked since the last doubt. The sets are replaced, so that late results do not count. */
   #checked = new Set<string>();
@@ -62,6 +68,8 @@ export class SentCheck {
   #fresh = new Set<string>();
   /** Topics that the user may not read, at a server that gives no verdicts. Only their ends, leader epochs and timestamps are compared. */
   #unreadable = new Set<string>();
+  /** Topics that the user may not read, and for which the server was asked whether it gives verdicts. */
+  readonly #probed = new Set<string>();
   #sinceAnswer: Stopwatch | undefined;
 
   constructor(options: SentCheckOptions) {
@@ -129,17 +137,35 @@ export class SentCheck {
       const epoch = await log.epochOf(batch);
       if (epoch >= 0) leaderEpochs[keyOf(batch)] = epoch;
     };
+    const probe = async (batch: SentBatch): Promise<void> => {
+      const { topic, baseOffset, locals, mark } = batch;
+      if (mark === undefined || this.#probed.has(topic)) return;
+      this.#probed.add(topic);
+      const told = await log.verdictOn(batch, { baseOffset, count: locals.length, mark });
+      if (told === NONE) this.#warn(topic, GIVE_READ);
+    };
     const unread = sent.filter(
       ({ topic, baseOffset }) =>
         baseOffset >= 0 && (this.#unreadable.has(topic) || isWriteOnly(topic)),
     );
-    await Promise.allSettled(unread.flatMap((batch) => [noteTime(batch), noteEpoch(batch)]));
+    await Promise.allSettled(
+      unread.flatMap((batch) => [noteTime(batch), noteEpoch(batch), probe(batch)]),
+    );
     return unread.length > 0 ? { latestMs: times, leaderEpochs } : {};
   }
 
-  /** For partitions that cannot be checked. */
+  /** For partitions that the user may not even describe. */
   skip(partitions: readonly TopicPartition[]): void {
-    for (const partition of partitions) this.#checked.add(keyOf(partition));
+    for (const partition of partitions) {
+      this.#checked.add(keyOf(partition));
+      this.#warn(partition.topic, GIVE_READ);
+    }
+  }
+
+  #warn(topic: string, advice: string): void {
+    this.warnings.add(
+      `the outbox may not notice if a restore loses records of ${topic}: ${advice}`,
+    );
   }
 
   /** A partition that `ends` lacks does not exist on the server any more. */
@@ -198,9 +224,18 @@ export class SentCheck {
       open = open.filter((each) => each > held && each < lost && each !== at);
     }
     if (lost === sent.length) {
-      if (!isLastCompacted || sentAtMs === undefined) return undefined;
+      if (held === lost - 1) return undefined;
       // So soon, compaction can have removed the header only if the batch was another producer's.
-      if ((await this.#options.serverTimeMs()) - sentAtMs > HEADER_KEPT_MS) return undefined;
+      const isForeign =
+        isLastCompacted &&
+        sentAtMs !== undefined &&
+        (await this.#options.serverTimeMs()) - sentAtMs <= HEADER_KEPT_MS;
+      if (!isForeign) {
+        const { topic } = sent[0]!;
+        if (!this.#unreadable.has(topic))
+          this.#warn(topic, isLastCompacted ? DELAY_COMPACTION : SEND_AGAIN);
+        return undefined;
+      }
     }
     // A compacted batch is not sent again: if the server did have it, it would replace the later records of its keys.
     const missing = sent.slice(held + 1);
@@ -223,7 +258,10 @@ export class SentCheck {
     if (batches === 'unreadable') {
       const told =
         mark === undefined ? NONE : await log.verdictOn(sent, { baseOffset, count, mark });
-      if (told === NONE) this.#unreadable.add(topic);
+      if (told === NONE) {
+        this.#unreadable.add(topic);
+        this.#warn(topic, GIVE_READ);
+      }
       return told;
     }
     const batch = batches[0]!;
