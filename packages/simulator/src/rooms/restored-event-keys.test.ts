@@ -5,15 +5,19 @@ import { mutation, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
-import { backUp } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import { ClientPage, hideFields } from '../testing/client-page.ts';
 
 const RETURN_MS = 5000;
+const HELD_MS = 60_000;
+const RENAMED = 'may have had other keys';
 const DANGLING = 'stores the key of an event that its room lacks';
 
 const book = topic<string>('book', { keep: 'latest', partitions: 1 });
 const comments = table<string>(book, 'comments', { events: true });
 const audit = table<string>(book, 'audit.log', { events: true });
+const notes = table<{ about?: string; text?: string }>(book, 'notes');
+const likes = topic<{ about: string }>('likes', { partitions: 1 });
 const options = { topic: book, args: z.string() };
 const say = mutation('say', {
   ...options,
@@ -24,16 +28,23 @@ const say = mutation('say', {
 });
 const remove = mutation('remove', { ...options, run: (tx, key) => tx.table(comments).delete(key) });
 const cite = mutation('cite', { ...options, run: (tx, key) => tx.set('cited', key) });
+const flood = mutation('flood', {
+  ...options,
+  async run(tx, text) {
+    for (let n = 0; n < 1000; n++) await tx.append(comments, text);
+  },
+});
 
-async function start(hasView: boolean) {
+async function start(hasView: boolean, isNoted = false) {
   const handled = new Map<string, Set<string>>();
   const app = defineApp({
-    topics: { book, comments, audit },
+    topics: { book, comments, audit, notes, likes },
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: {
       'team/:id': {
         read: () => true,
-        mutations: [say, remove, cite],
+        write: { notes: () => true, likes: () => true },
+        mutations: [say, remove, cite, flood],
         ...(hasView && { view: { comments: () => true } }),
       },
     },
@@ -41,7 +52,7 @@ async function start(hasView: boolean) {
       mail: {
         topic: 'comments',
         handle({ id, value }) {
-          if (value) handled.set(value, new Set(handled.get(value)).add(id));
+          if (value && value !== 'filler') handled.set(value, new Set(handled.get(value)).add(id));
         },
       },
     },
@@ -74,7 +85,8 @@ async function start(hasView: boolean) {
       .sort(([one], [other]) => one.localeCompare(other));
   const [ann, bob] = [await open('ann'), await open('bob')];
   await accepted(ann.room.mutate(say, 'hello'));
-  const restoreLog = await backUp(world);
+  await accepted(bob.room.publish(notes, { key: 'old', value: {} }));
+  const restoreLog = await backUp(world, { isNoted });
   // Nobody resends these, so the later writes get other offsets.
   for (let n = 0; n < 9; n++) await run(onServer().publish(book, { key: 'x', value: `${n}` }));
   async function restore(): Promise<void> {
@@ -94,6 +106,10 @@ async function start(hasView: boolean) {
   }
   return { world, run, onServer, sayUnanswered, ann, bob, accepted, entriesOf, restore, handled };
 }
+
+type Started = Awaited<ReturnType<typeof start>>;
+
+const logOf = (world: Started['world']): string => JSON.stringify(world.trace.lastLines('s1'));
 
 describe.each([false, true])('with a view: %s', (hasView) => {
   it('keeps the keys and the ids for handlers, in each restore and in each order', async () => {
@@ -136,8 +152,8 @@ describe.each([false, true])('with a view: %s', (hasView) => {
   describe.each(['lost', 'pending'])(
     'a call without an answer, and a %s call with its key',
     (state) => {
-      async function startNaming(naming: typeof remove | typeof cite) {
-        const it = await start(hasView);
+      async function startNaming(naming: typeof remove | typeof cite, isNoted = false) {
+        const it = await start(hasView, isNoted);
         const key = await it.sayUnanswered('insult');
         if (state === 'lost') await it.accepted(it.bob.room.mutate(naming, key));
         await it.restore();
@@ -158,16 +174,145 @@ describe.each([false, true])('with a view: %s', (hasView) => {
       it('are reported if the reference is stored before the event is back', async () => {
         const { world, bob } = await startNaming(cite);
         await bob.comeBack();
-        expect(JSON.stringify(world.trace.lastLines('s1'))).toContain(DANGLING);
+        await world.wait(HELD_MS);
+        expect(logOf(world)).toContain(DANGLING);
       });
 
-      it('leave a reference to the event that has come back', async () => {
-        const { world, run, onServer, ann, bob, entriesOf } = await startNaming(cite);
-        for (const user of [ann, bob]) await user.comeBack();
-        const cited = await run(onServer().get(book, 'cited'));
-        expect((await entriesOf(comments)).at(-1)).toEqual([cited?.value, 'insult']);
-        expect(JSON.stringify(world.trace.lastLines('s1'))).not.toContain(DANGLING);
-      });
+      it.each(['the author', 'the reader'])(
+        'refer to the event if %s returns first',
+        async (first) => {
+          const { world, run, onServer, ann, bob, entriesOf } = await startNaming(
+            cite,
+            state === 'pending' && first === 'the reader',
+          );
+          for (const user of first === 'the author' ? [ann, bob] : [bob, ann])
+            await user.comeBack();
+          const cited = await run(onServer().get(book, 'cited'));
+          expect((await entriesOf(comments)).at(-1)).toEqual([cited?.value, 'insult']);
+          expect(logOf(world)).not.toContain(DANGLING);
+        },
+      );
     },
   );
+});
+
+describe.each(['lost', 'pending'])(
+  'a %s write without a mutation that has a former key',
+  (state) => {
+    type Writing = (room: Started['bob']['room'], key: string) => Promise<RoomWrite>;
+
+    async function startWriting(writing: Writing, isNoted = true) {
+      const it = await start(false, isNoted);
+      const former = await it.sayUnanswered('question');
+      if (state === 'lost') await it.accepted(writing(it.bob.room, former));
+      await it.restore();
+      if (state === 'pending') await it.run(writing(it.bob.room, former));
+      const valueOf = async (key: string) => (await it.run(it.onServer().get(notes, key)))?.value;
+      return { ...it, former, valueOf };
+    }
+
+    const publish: Writing = (room, about) => room.publish(notes, { key: 'new', value: { about } });
+    const update: Writing = (room, about) => room.update(notes, 'old', { about });
+    const like: Writing = (room, about) => room.publish(likes, { value: { about } });
+
+    describe.each(['the author', 'the reader'])('if %s returns first', (first) => {
+      const comeBack = async ({ ann, bob }: Started): Promise<void> => {
+        for (const user of first === 'the author' ? [ann, bob] : [bob, ann]) await user.comeBack();
+      };
+
+      it.each([
+        ['a row', publish],
+        ['an update', update],
+        ['an event of another topic', like],
+      ])('gets the new key in %s', async (_, writing) => {
+        const it = await startWriting(writing);
+        const shown = it.bob.room.rows(notes);
+        shown.subscribe(() => {});
+        await comeBack(it);
+        await it.world.wait(RETURN_MS);
+        const [about] = (await it.entriesOf(comments)).at(-1)!;
+        expect(about).not.toBe(it.former);
+        const stored = [
+          ...(await it.run(it.onServer().read(likes))),
+          ...(await it.run(it.onServer().read(notes))),
+        ];
+        expect(stored.map(({ value }) => value)).toContainEqual({ about });
+        if (writing !== like)
+          expect(JSON.stringify([...shown.getSnapshot().rows.values()])).toContain(about);
+        expect(it.bob.refusals()).toEqual([]);
+        expect(logOf(it.world)).not.toContain(DANGLING);
+      });
+
+      it('is refused if the key of its row has the former key', async () => {
+        const it = await startWriting((room, key) =>
+          room.publish(notes, { key: `${key}:bob`, value: {} }),
+        );
+        await comeBack(it);
+        expect(it.bob.refusals()).toEqual(['Superseded']);
+      });
+
+      it('keeps its text, and is reported', async () => {
+        const it = await startWriting((room, key) =>
+          room.publish(notes, { key: 'new', value: { text: `see "${key}` } }),
+        );
+        await comeBack(it);
+        expect(await it.valueOf('new')).toEqual({ text: `see "${it.former}` });
+        expect(logOf(it.world)).toContain(DANGLING);
+      });
+    });
+
+    it('is refused if it deletes a row by a key that has changed', async () => {
+      const { ann, bob } = await startWriting((room, key) =>
+        room.publish(notes, { key, value: null }),
+      );
+      for (const user of [ann, bob]) await user.comeBack();
+      expect(bob.refusals()).toEqual(['Superseded']);
+    });
+
+    it('is stored and reported if the author stays away, whose return is reported, too', async () => {
+      const { world, ann, bob, former, valueOf } = await startWriting(publish);
+      await bob.comeBack();
+      await world.wait(HELD_MS);
+      expect(await valueOf('new')).toEqual({ about: former });
+      expect(logOf(world)).toContain(DANGLING);
+      await ann.comeBack();
+      expect(logOf(world)).toContain(RENAMED);
+    });
+
+    it.each(['the author', 'the reader'])(
+      'is right or reported after a restore that nothing has noted, if %s returns first',
+      async (first) => {
+        const { world, ann, bob, entriesOf, valueOf } = await startWriting(publish, false);
+        await world.wait(2 * HELD_MS);
+        for (const user of first === 'the author' ? [ann, bob] : [bob, ann]) await user.comeBack();
+        const [about] = (await entriesOf(comments)).at(-1)!;
+        if (first === 'the author') expect(await valueOf('new')).toEqual({ about });
+        else expect(logOf(world)).toContain(DANGLING);
+      },
+    );
+
+    it('gets the new key although more than 10,000 events have followed', async () => {
+      const { run, onServer, ann, bob, entriesOf, valueOf } = await startWriting(publish);
+      await ann.comeBack();
+      const [about] = (await entriesOf(comments)).at(-1)!;
+      for (let n = 0; n < 11; n++) await run(onServer().mutate(flood, 'filler'));
+      await bob.comeBack();
+      expect(await valueOf('new')).toEqual({ about });
+    }, 60_000);
+  },
+);
+
+it('stores a key of another room at once if nothing was restored', async () => {
+  const { world, run, onServer, bob, accepted } = await start(false);
+  const about = '0000000zzzzabcdefg00';
+  const publish = (key: string) => bob.room.publish(notes, { key, value: { about } });
+  await world.wait(2 * HELD_MS);
+  await accepted(publish('online'));
+  expect(logOf(world)).not.toContain(DANGLING);
+  bob.page.setOffline(true);
+  await run(publish('offline'));
+  await whileStopped(world, async () => {});
+  await bob.comeBack();
+  for (const key of ['online', 'offline'])
+    expect((await run(onServer().get(notes, key)))?.value).toEqual({ about });
 });

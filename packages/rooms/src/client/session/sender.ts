@@ -1,6 +1,7 @@
 /** Sends the pending writes of the outbox, and gives it the server's answers. */
 import type { Clock } from '@odradek/ports';
 import { describeExcess } from '@odradek/ports/errors';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import type { WriteOutcome } from '../api.ts';
 import { CANCELLED, type StoredWrite } from '../storage/format.ts';
@@ -13,6 +14,11 @@ import type { ServerLink } from './server-link.ts';
  * storage has confirmed this session a moment ago.
  */
 const CONFIRMED_MS = 2_000;
+/**
+ * A write that has waited for a connection does not count as new if it may have the key of an event. The server then looks
+ * whether a restore has changed that key (server/admission/restore-signs.ts).
+ */
+const HAS_EVENT_KEY = /00[\da-z]{18}/;
 
 export class Sender {
   readonly #clock: Clock;
@@ -54,6 +60,9 @@ export class Sender {
       this.#server.welcome!.limits,
       (room) => this.#isUnverified(room) || this.#holds.has(room),
     );
+    for (const { sequence, body } of this.#outbox.pending.values())
+      if (this.#neverSent.has(sequence) && body && HAS_EVENT_KEY.test(utf8Decode(body)))
+        this.#neverSent.delete(sequence);
     this.#enqueue(this.#outbox.pending.values());
   }
 

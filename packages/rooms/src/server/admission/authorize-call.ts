@@ -7,12 +7,9 @@ import { BYTES_PER_RECORD } from '../users/allowance.ts';
 import { ServerOutdated, type Refused, type Write } from '../log/writes/write.ts';
 import type { Sender } from './authorize-write.ts';
 import { checkVersion } from './gate.ts';
-import { reserveSpace, type FileGrowth, type Replacement } from './metering.ts';
+import { READS_PER_RECORD, reserveSpace, type FileGrowth, type Replacement } from './metering.ts';
 import type { ChangedRow } from './mutations/validate-rows.ts';
 import { refused, type SentWrite } from './validate-form.ts';
-
-/** To read so many small rows takes about as long as a small write. */
-const READS_PER_RECORD = 16;
 
 export type CallSender = Sender &
   Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'> &

@@ -29,6 +29,8 @@ import { validateUnderView } from './keep-unknown.ts';
 import { reserveSpace, workOf, type FileGrowth, type Payer } from './metering.ts';
 import { wouldAdopt } from './orphans.ts';
 import { mayFitWithoutDefaults, validateWithoutDefaults } from './page-defaults.ts';
+import { withPresentReferences } from './renamed-references.ts';
+import type { WriteAge } from './seen-basis.ts';
 import {
   mayHaveUnnamedDefaults,
   unknownRemovals,
@@ -43,7 +45,7 @@ import { WRITERS } from './writers.ts';
 const NO_CHANGE: Accepted = { value: null, headers: [], mark: 'called' };
 
 /** The page or the request from which a user's write comes. */
-export interface Sender extends Asking, Payer, RuleCaller, Pick<Origin, 'onLeftOut'> {
+export interface Sender extends Asking, Payer, RuleCaller, WriteAge, Pick<Origin, 'onLeftOut'> {
   readonly services: Services;
 }
 
@@ -67,8 +69,22 @@ interface Authorization {
 
 type Verdict = MaybePromise<Accepted | Refused>;
 
-/** For a user who may read the room, and a write without a `problemOfContent`. Fails with `RuleFailed` or `ServerOutdated`. */
+/** For a user who may read the room, and a write without a `problemOfContent`. Fails with `RuleFailed`, `ServerOutdated` or `AwaitsLostWrite`. */
 export function authorizeWrite(
+  sender: Sender,
+  plan: WritePlan,
+  write: Candidate,
+  row: LogRecord | undefined,
+): Verdict {
+  // Only a page keeps a write beyond a restore, and only a page says whether it repeats one.
+  if (!plan.mayNameEvents || sender.isRepeated === undefined)
+    return authorizeAsSent(sender, plan, write, row);
+  return withPresentReferences(sender, plan, write, row, (present) =>
+    authorizeAsSent(sender, plan, present, row),
+  );
+}
+
+function authorizeAsSent(
   sender: Sender,
   plan: WritePlan,
   write: Candidate,
@@ -117,7 +133,7 @@ async function underView(it: Authorization, row: LogRecord): Promise<Accepted | 
   const sight = see(row);
   if (sight !== undefined)
     return withValue(it, await validateAsSeen(sender, topic, write, sight), sight);
-  const asMissing = await authorizeWrite(sender, { ...it.plan, children: [] }, write, undefined);
+  const asMissing = await authorizeAsSent(sender, { ...it.plan, children: [] }, write, undefined);
   if ('reason' in asMissing) return asMissing;
   return write.value === null ? NO_CHANGE : refused('NotAllowed', MAY_NOT_WRITE);
 }

@@ -25,6 +25,7 @@ import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
+import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
@@ -130,6 +131,7 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   const verdict = await it.authorize();
+  if (verdict === KEY_OUTDATED) return verdict;
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.
   if (isRowAwaited && !hasProof(it.write)) waitForLostWrite(it.sender, it.partition, it.write);

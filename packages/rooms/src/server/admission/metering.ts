@@ -9,6 +9,9 @@ import type { Services } from '../services.ts';
 import { BYTES_PER_RECORD, type Allowance } from '../users/allowance.ts';
 import { isJson } from './validate-form.ts';
 
+/** To read so many small rows takes about as long as a small write. */
+export const READS_PER_RECORD = 16;
+
 /** So many values of JSON take about as long to parse, check and merge as a small write takes altogether. */
 export const VALUES_PER_RECORD = 128;
 

@@ -1,11 +1,10 @@
 /**
  * If a restore loses a call whose answer never reached its page, nobody has a proof of the keys of its events (event-key-proofs.ts).
- * The call then makes new keys, while other calls may name the former ones. Both keys have the same *ending*, which comes from the
- * call's writer and sequence number. So whichever call arrives second finds the other's record by it.
+ * The call then makes new keys, while other writes may name the former ones. Both keys have the same *ending*, which comes from the
+ * call's writer and sequence number. So whichever arrives second finds the other's record by it.
  */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
-import type { App } from '../../app/rules.ts';
-import { tablesOf } from '../../app/tables.ts';
+import { isEventTable } from '../../app/tables.ts';
 import type { Call } from '../../mutations/call.ts';
 import {
   EVENT_KEY,
@@ -15,37 +14,55 @@ import {
   splitName,
   storedKeyOf,
 } from '../../queries/tables.ts';
+import { partitionOfRoom } from '../../records/partition.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
-import { restoredMsOf } from '../log/restore-time.ts';
 import { EVENT_KEY_LENGTH, deletedEventKeyOf, endingOf } from '../log/event-endings.ts';
 import { SERVER_AHEAD_MS } from '../log/landmark-watch.ts';
 import { isUndoneUpTo } from '../log/undone-states.ts';
-import type { Refused } from '../log/writes/write.ts';
-import type { WrittenRow } from './basis.ts';
-import { shownBy } from './seen-basis.ts';
-import type { SentWrite } from './validate-form.ts';
+import { AwaitsLostWrite, type Refused } from '../log/writes/write.ts';
+import type { Services } from '../services.ts';
+import {
+  attachedForMs,
+  isAfterRestore,
+  mayPredateAttachment,
+  notedRestoreMs,
+} from './restore-signs.ts';
+import { shownBy, type WriteAge } from './seen-basis.ts';
 
 /** As many rows as a call may change. */
 const NAMED_KEYS_MAX = 1000;
-/** An event that has come back is looked for among so many of its table's latest. */
-const SEARCHED_KEYS_MAX = 10_000;
-/** For so long after a noted restore, even a new call may name a lost event. */
-const PENDING_MS = 7 * 86_400_000;
+/** A search reads so many keys of a table at a time, beginning with the latest. */
+const KEYS_PER_STEP = 10_000;
+/** Pages that are online return within 30 seconds. Writes that wait for the waiting one give up after 60 (lost-waits.ts). */
+const AWAITED_MS = 40_000;
 
-/** Twice the longest pause of a page between two attempts to connect. */
-const RETURN_MS = 60_000;
+export const TOLD_KEYS_MAX = 10;
 
 const EVENT_DELETED: Refused = {
   errorName: 'Superseded',
   reason: 'the server has lost this write, and one of its events was deleted since',
 };
 
-interface CallPlace {
-  readonly app: App;
+/** A write that names events. */
+export interface Naming {
+  readonly services: Services;
+  /** The one that stores the write. */
   readonly partition: FollowedPartition;
   readonly room: string;
+  readonly write: WriteAge & { readonly call?: Call | undefined };
+  /** Gets the number of keys that were read. */
+  onSearch(keys: number): void;
 }
+
+interface EventTable {
+  readonly partition: FollowedPartition;
+  /** Its name within its topic. */
+  readonly table: string;
+}
+
+/** The keys that no event of the room has, each with the stored key of the event that has come back in its place, if any. */
+export type UnknownKeys = ReadonlyMap<string, string | undefined>;
 
 export interface RenamedCall extends Call {
   /** The stored keys of the events that its arguments had named by other keys. */
@@ -69,100 +86,133 @@ export async function whyEventsGone(
   return isDeleted ? EVENT_DELETED : undefined;
 }
 
-/**
- * The call with the present keys in place of the former ones in its arguments. The mutation then checks its user's rights as always.
- * `onSearch` gets the number of keys that were read.
- */
-export async function withPresentKeys(
-  { app, partition, room }: CallPlace,
-  call: Call,
-  write: SentWrite,
-  onSearch: (keys: number) => void,
-): Promise<RenamedCall> {
+/** The call with the present keys in place of the former ones in its arguments. The mutation then checks its user's rights as always. */
+export async function withPresentKeys(naming: Naming, call: Call): Promise<RenamedCall> {
   const named = eventKeysIn(call.value);
-  if (named.length === 0) return call;
-  const tables = tablesOf(app, partition.client.topic)
-    .filter(({ events }) => events)
-    .map(({ name }) => splitName(name)[1]);
-  const unknown = await partition.ask(({ rows }) =>
-    named.filter(({ key }) => tables.every((it) => !rows.get(room, storedKeyOf(it, key), true))),
-  );
-  if (tables.length === 0 || unknown.length === 0) return call;
-  if (!(await mayPredateRestore(partition, write))) return call;
+  const unknown = await unknownAmong(naming, named);
+  if (unknown.size === 0) return call;
   const value = Uint8Array.from(call.value!);
   const renamed = new Set<string>();
-  const missing = new Set(unknown.map(({ key }) => key));
-  for (const table of tables) {
-    const present = await partition.ask((store) => latestKeysIn(store, room, table));
-    onSearch(present.size);
-    for (const { key: former, at } of unknown) {
-      const key = present.get(endingOf(former));
-      if (key === undefined) continue;
-      value.set(utf8Encode(key), at);
-      renamed.add(storedKeyOf(table, key));
-      missing.delete(former);
-    }
+  for (const { key, at } of named) {
+    const present = unknown.get(key);
+    if (present === undefined) continue;
+    value.set(utf8Encode(keyInTable(present)), at);
+    renamed.add(present);
   }
-  return { ...call, value, renamed, missing: [...missing] };
+  return { ...call, value, renamed, missing: missingIn(unknown) };
 }
 
-/** It only spares a search, so any doubt counts. */
-async function mayPredateRestore(partition: FollowedPartition, write: SentWrite): Promise<boolean> {
-  const boundMs = shownBy(write).boundMs ?? -Infinity;
-  if (write.acceptedMs !== undefined || boundMs < partition.attachedMs + SERVER_AHEAD_MS)
-    return true;
-  const nowMs = partition.client.cluster.host.clock.wallTimeMs();
-  return nowMs - (await restoredMsOf(partition)) <= PENDING_MS;
+export const missingIn = (unknown: UnknownKeys): string[] =>
+  [...unknown.keys()].filter((key) => unknown.get(key) === undefined);
+
+/** Empty if no restore can concern the write. */
+export async function unknownAmong(
+  naming: Naming,
+  named: readonly NamedKey[],
+): Promise<UnknownKeys> {
+  const { partition, room, write } = naming;
+  const unknown = new Map<string, string | undefined>();
+  const tables = named.length === 0 ? [] : eventTablesOf(naming);
+  if (tables.length === 0) return unknown;
+  const restoredMs = await notedRestoreMs(partition, write);
+  // Unlike other writes, a call nearly always has a time bound.
+  const isUndated = write.call !== undefined && shownBy(write).boundMs === undefined;
+  if (restoredMs === undefined && !isUndated && !mayPredateAttachment(partition, write))
+    return unknown;
+  for (const { key } of named) unknown.set(key, undefined);
+  for (const it of tables) {
+    // The event may have been appended through another server just before.
+    if (it.partition !== partition && unknown.size > 0) await it.partition.sync();
+    await it.partition.ask(({ rows }) => {
+      for (const key of unknown.keys())
+        if (rows.get(room, storedKeyOf(it.table, key), true)) unknown.delete(key);
+    });
+  }
+  const times = [restoredMs, write.acceptedMs, shownBy(write).boundMs, partition.attachedMs];
+  const sinceMs = Math.min(...times.map((it) => it ?? Infinity)) - SERVER_AHEAD_MS;
+  for (const it of tables) await search(naming, it, unknown, sinceMs);
+  return unknown;
+}
+
+/** Those of all topics that this server follows for the room. */
+function eventTablesOf({ services: { app, logs }, room }: Naming): EventTable[] {
+  return [...(app.tables?.values() ?? [])].filter(isEventTable).flatMap(({ name }) => {
+    const [topic, table] = splitName(name);
+    const log = logs.at(topic, partitionOfRoom(room, logs.partitionCountOf(topic)));
+    return log === undefined ? [] : { partition: log.partition, table };
+  });
+}
+
+/** An event comes back behind all events that the restore has left. So the search ends at one from before `sinceMs`. */
+async function search(
+  { room, onSearch }: Naming,
+  { partition, table }: EventTable,
+  unknown: Map<string, string | undefined>,
+  sinceMs: number,
+): Promise<void> {
+  let to = storedKeyOf(table, EVENT_KEYS_END);
+  while (missingIn(unknown).length > 0) {
+    const keys = await partition.ask((store) => keysBefore(store, room, table, to));
+    onSearch(keys.length);
+    const byEnding = new Map<string, string>();
+    for (const key of keys) if (EVENT_KEY.test(keyInTable(key))) byEnding.set(endingOf(key), key);
+    for (const key of missingIn(unknown)) unknown.set(key, byEnding.get(endingOf(key)));
+    if (keys.length < KEYS_PER_STEP) return;
+    to = keys.at(-1)!;
+    const oldest = await partition.row(room, to, true);
+    if (oldest !== undefined && oldest.timestampMs < sinceMs) return;
+  }
+}
+
+function keysBefore({ rows }: RoomStore, room: string, table: string, to: string): string[] {
+  const range = { from: storedKeyOf(table, ''), to, isBackward: true };
+  const keys: string[] = [];
+  for (const [key] of rows.keys(room, range, KEYS_PER_STEP))
+    if (keys.push(key) === KEYS_PER_STEP) break;
+  return keys;
 }
 
 /**
- * The missing keys that a call stores although a restore has probably lost their events. Such an event cannot take its former key
- * from here when it returns: nothing proves that it had that key, so two pages could put an event anywhere in the order.
+ * Takes missing keys that a write stores, and returns them if a restore has probably lost their events. Such an event cannot take its
+ * former key from here when it returns: nothing proves that it had that key, so two pages could put an event anywhere in the order.
  */
-export async function danglingKeysIn(
-  partition: FollowedPartition,
-  { missing = [] }: RenamedCall,
-  write: SentWrite,
-  rows: readonly Pick<WrittenRow, 'key' | 'value'>[],
-): Promise<string[]> {
-  if (missing.length === 0) return [];
+export async function danglingAmong(
+  naming: Naming,
+  keys: readonly string[],
+): Promise<readonly string[]> {
+  const { partition, write } = naming;
   const boundMs = write.acceptedMs ?? shownBy(write).boundMs;
-  const attachedForMs = partition.client.cluster.host.clock.wallTimeMs() - partition.attachedMs;
-  // The key of a new call is rather one of another room or topic.
-  if (boundMs === undefined && !write.isRepeated && attachedForMs > RETURN_MS) return [];
-  const stored = rows.flatMap(({ key, value }) =>
-    value === null ? [] : [...eventKeysIn(utf8Encode(key)), ...eventKeysIn(value)],
-  );
-  const storedKeys = new Set(stored.map(({ key }) => key));
-  const keys = missing.filter((key) => storedKeys.has(key));
+  if (keys.length === 0 || (await notedRestoreMs(partition, write)) !== undefined) return keys;
+  // The key of a new write is rather one of another room.
+  if (boundMs === undefined) return mayPredateAttachment(partition, write) ? keys : [];
   // A key begins with the end that the log had when it was made.
   const offset = Math.max(...keys.map(numberInEventKey));
-  if (keys.length === 0 || boundMs === undefined || offset >= partition.nextOffset) return keys;
-  return (await isUndoneUpTo({ partition, proofCount: Infinity, boundMs }, offset)) ? keys : [];
+  for (const log of new Set(eventTablesOf(naming).map((it) => it.partition))) {
+    if (offset >= log.nextOffset) return keys;
+    if (await isUndoneUpTo({ partition: log, proofCount: Infinity, boundMs }, offset)) return keys;
+  }
+  return [];
 }
 
-/** By their endings. */
-function latestKeysIn({ rows }: RoomStore, room: string, table: string): Map<string, string> {
-  const range = {
-    from: storedKeyOf(table, ''),
-    to: storedKeyOf(table, EVENT_KEYS_END),
-    isBackward: true,
-  };
-  const keys = new Map<string, string>();
-  let searched = 0;
-  for (const [storedKey] of rows.keys(room, range, SEARCHED_KEYS_MAX)) {
-    const key = keyInTable(storedKey);
-    if (EVENT_KEY.test(key)) keys.set(endingOf(key), key);
-    if (++searched === SEARCHED_KEYS_MAX) break;
-  }
-  return keys;
+/**
+ * Fails with `AwaitsLostWrite` while the authors of lost events are likely to return. Afterwards the write is not refused,
+ * because its key may be right: it may belong to another room, or to an event that returns with it.
+ */
+export async function waitForEvents({ partition, write }: Naming): Promise<void> {
+  if (!write.isRepeated || attachedForMs(partition) >= AWAITED_MS) return;
+  if (await isAfterRestore(partition, write)) throw new AwaitsLostWrite();
 }
 
 const isDigit = (byte = 0): boolean => (byte >= 48 && byte <= 57) || (byte >= 97 && byte <= 122);
 
-/** The words of the arguments that look like keys of events, whatever their format is. */
-function eventKeysIn(bytes: Uint8Array | null): { readonly key: string; readonly at: number }[] {
-  const found = [];
+export interface NamedKey {
+  readonly key: string;
+  readonly at: number;
+}
+
+/** The words that look like keys of events, whatever the format of the bytes is. */
+export function eventKeysIn(bytes: Uint8Array | null): NamedKey[] {
+  const found: NamedKey[] = [];
   for (let at = 0, end = 0; bytes && at < bytes.length; at = ++end) {
     while (isDigit(bytes[end])) end++;
     const key = end - at === EVENT_KEY_LENGTH && utf8Decode(bytes.subarray(at, end));

@@ -22,6 +22,9 @@ export interface Needs extends Omit<Claimed, 'boundMs'> {
   readonly keys: readonly string[] | undefined;
 }
 
+/** What a write tells about the time at which it was made. */
+export type WriteAge = Pick<SentWrite, 'origin' | 'acceptedMs' | 'isRepeated'>;
+
 /** The proof of a lost write is in base64. */
 export const hasProof = ({ origin }: SentWrite): boolean =>
   typeof origin === 'string' && !origin.startsWith('[');
@@ -34,7 +37,7 @@ const isList = (rows: unknown): boolean =>
   Array.isArray(rows) && rows.length <= SEEN_ROWS_MAX && rows.every(isRow);
 
 /** Undefined if the page has said nothing that can be read. Of a lost write, its first offset and time say a little. */
-export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
+export function seenBy({ origin, acceptedMs }: WriteAge): Seen | undefined {
   if (typeof origin !== 'string')
     return acceptedMs === undefined
       ? undefined
@@ -49,7 +52,7 @@ export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
 }
 
 /** What the tab of a call had shown. Without a view, the call's `origin` has at most a time bound and an offset (wire/seen.ts). */
-export function shownBy(call: SentWrite): { boundMs?: number; offset?: number; hasView?: true } {
+export function shownBy(call: WriteAge): { boundMs?: number; offset?: number; hasView?: true } {
   if (typeof call.origin !== 'string') return {};
   const seen = seenBy(call);
   if (seen !== undefined) return { boundMs: seen[1], offset: seen[0], hasView: true };

@@ -7,7 +7,7 @@ import {
   type ChildTable,
 } from '../../app/ancestry.ts';
 import type { ActorKind, AnyTopic, Params, Rule, User, Write } from '../../app/rules.ts';
-import { tableOf } from '../../app/tables.ts';
+import { isEventTable, tableOf } from '../../app/tables.ts';
 import { splitName, tableOfKey } from '../../queries/tables.ts';
 import { partitionOfRoom } from '../../records/partition.ts';
 import type { Services } from '../services.ts';
@@ -33,6 +33,7 @@ export interface WritePlan {
   readonly relatives: readonly string[];
   readonly hasHandler: boolean;
   readonly hasStream: boolean;
+  readonly mayNameEvents: boolean;
   readonly actorKind: ActorKind | undefined;
 }
 
@@ -61,6 +62,7 @@ export function planOf(
     relatives: table ? relativesOf(app, rules?.view, table.name) : [],
     hasHandler: handledTopics.has(topic.name),
     hasStream: rules?.streams !== undefined,
+    mayNameEvents: [...(app.tables?.values() ?? [])].some(isEventTable),
     actorKind: kindOfTopic(app, topic.name),
   };
 }

@@ -1,10 +1,11 @@
 /** Decides about one call of a mutation, for a page or for the app's server code. Its lane may ask several times. */
 import { SchemaMismatch } from '@odradek/client';
 import type { HeaderInput } from '@odradek/protocol';
+import { utf8Encode } from '@odradek/protocol/utf8';
 import type { User } from '../../../app/rules.ts';
 import { isEventTable, tableOfRecord, topicOrTable } from '../../../app/tables.ts';
 import type { FoundReference } from '../../../files/find-references.ts';
-import { splitName, storedKeyOf } from '../../../queries/tables.ts';
+import { keyInTable, splitName, storedKeyOf } from '../../../queries/tables.ts';
 import { PROOF_HEADER, RESTORED_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
@@ -19,7 +20,7 @@ import { textHeader } from '../../log/log-record.ts';
 import type { Services } from '../../services.ts';
 import { refusalOf } from '../decode.ts';
 import type { Allowance } from '../../users/allowance.ts';
-import { Late, type MaybePromise } from '../../waiting.ts';
+import { Late } from '../../waiting.ts';
 import { recordsOfGroup, type GroupMember } from '../../log/writes/record-group.ts';
 import {
   RuleFailed,
@@ -36,11 +37,16 @@ import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
 import {
-  danglingKeysIn,
+  TOLD_KEYS_MAX,
+  danglingAmong,
+  eventKeysIn,
+  waitForEvents,
   whyEventsGone,
   withPresentKeys,
+  type Naming,
   type RenamedCall,
 } from '../renamed-events.ts';
+import { isAfterRestore } from '../restore-signs.ts';
 import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -52,8 +58,6 @@ const UNREADABLE: Refused = { errorName: 'SchemaMismatch', reason: 'the argument
 
 /** Takes the place of a proof in the record of a call, so that a page which has missed the answer is told again. */
 export const PUBLISHED_LOST = 'published-lost';
-
-const TOLD_KEYS_MAX = 10;
 
 const QUOTING_ROWS = ['SchemaMismatch', 'InvalidRecord', 'RecordTooLarge'];
 
@@ -124,7 +128,7 @@ export class CallRunner {
   }
 
   async #decideHere(calling: Calling): Promise<CallVerdict> {
-    const { app, clock, warnings, refusalGuard } = this.#services;
+    const { app, clock, warnings } = this.#services;
     const { mutation } = this;
     const { room, user, author, acceptedMs } = calling;
     const links = new LinkWarnings(warnings, this.#partition, room);
@@ -160,18 +164,9 @@ export class CallRunner {
       timestampMs: clock.wallTimeMs(),
       eventKeyOf,
     };
-    const warn = (message: string, error: unknown): void =>
-      warnings.warn(message, { mutation: mutation.name, room, error });
-    const watch = {
-      clock,
-      guard: refusalGuard,
-      timeoutMs: app.limits.ruleTimeoutMs,
-      onLateUse: (error: unknown) =>
-        warn('a mutation has used `tx` after its end, without effect', error),
-      onForgottenRead: (error: unknown) =>
-        warn('a mutation that was refused has not awaited one of its reads', error),
-    };
-    const call = await this.#withPresentKeys(calling, read);
+    const watch = this.#watchOf(room);
+    const naming = this.#namingOf(calling, read);
+    const call: RenamedCall = await (naming ? withPresentKeys(naming, this.#call) : this.#call);
     const run = (args: unknown) =>
       runDraft(mutation, args, context, read, watch).then((it) =>
         'reason' in it ? this.#withoutHidden(calling, it) : it,
@@ -180,7 +175,7 @@ export class CallRunner {
     // The call waits for the store, whatever the app's function has made of the error.
     if (storeErrors.length > 0) throw storeErrors[0];
     if ('reason' in drafted && isOutage(drafted.cause)) {
-      warn('a mutation waits for an outage to end', drafted.cause);
+      this.#warn('a mutation waits for an outage to end', room, drafted.cause);
       throw new RuleFailed('a mutation has met an outage: the server tries again', {
         cause: drafted.cause,
       });
@@ -220,28 +215,70 @@ export class CallRunner {
     if (full !== undefined && changed.some(({ value }) => value !== null)) return full;
     const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
-    if (call.missing?.length) await this.#tellDangling(calling, call, changed);
+    if (call.missing?.length) await this.#checkMissing(naming!, author, call.missing, changed);
+    if (repeatedEvents.length > 0) await this.#tellNewKeys(calling, repeatedEvents);
     // Only a page sends a call again.
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
     return { records: recordsOfCall(calling, rows, stored.result, proof) };
   }
 
-  #withPresentKeys({ room, write }: Calling, read: ReadRows): MaybePromise<RenamedCall> {
-    // Only a page keeps a call beyond a restore.
-    if (write === undefined) return this.#call;
-    const place = { app: this.#services.app, partition: this.#partition, room };
-    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
-    return withPresentKeys(place, this.#call, write, onSearch);
+  #warn(message: string, room: string, error: unknown): void {
+    this.#services.warnings.warn(message, { mutation: this.mutation.name, room, error });
   }
 
-  async #tellDangling(
-    { room, author, write }: Calling,
-    call: RenamedCall,
+  #watchOf(room: string): Parameters<typeof runDraft>[4] {
+    const { app, clock, refusalGuard } = this.#services;
+    return {
+      clock,
+      guard: refusalGuard,
+      timeoutMs: app.limits.ruleTimeoutMs,
+      onLateUse: (error: unknown) =>
+        this.#warn('a mutation has used `tx` after its end, without effect', room, error),
+      onForgottenRead: (error: unknown) =>
+        this.#warn('a mutation that was refused has not awaited one of its reads', room, error),
+    };
+  }
+
+  #namingOf({ room, write }: Calling, read: ReadRows): Naming | undefined {
+    const onSearch = (keys: number): void => void (read.reads += keys / KEYS_PER_ROW);
+    // Only a page keeps a call beyond a restore.
+    return write && { services: this.#services, partition: this.#partition, room, write, onSearch };
+  }
+
+  /** References in other rooms, in databases and in other systems are out of the server's sight. */
+  async #tellNewKeys(
+    { room, author, write, keysProof }: Calling,
+    keys: readonly string[],
+  ): Promise<void> {
+    if (write === undefined || keysProof !== undefined) return;
+    if (!(await isAfterRestore(this.#partition, write))) return;
+    const { name } = this.mutation;
+    this.#services.warnings.warn(
+      'a call appends events that may have had other keys before a restore: look for references that end with the same 9 characters',
+      { mutation: name, room, user: author, keys: keys.slice(0, TOLD_KEYS_MAX).map(keyInTable) },
+      name,
+    );
+  }
+
+  /** Fails with `AwaitsLostWrite`. */
+  async #checkMissing(
+    naming: Naming,
+    author: string | null,
+    missing: readonly string[],
     rows: readonly ChangedRow[],
   ): Promise<void> {
-    const keys = await danglingKeysIn(this.#partition, call, write!, rows);
+    const { room } = naming;
+    const named = rows.flatMap(({ key, value }) =>
+      value === null ? [] : [...eventKeysIn(utf8Encode(key)), ...eventKeysIn(value)],
+    );
+    const stored = new Set(named.map(({ key }) => key));
+    const keys = await danglingAmong(
+      naming,
+      missing.filter((key) => stored.has(key)),
+    );
     if (keys.length === 0) return;
+    await waitForEvents(naming);
     const { name } = this.mutation;
     this.#services.warnings.warn(
       'a mutation stores the key of an event that its room lacks, as after a restore: if the event returns with a new key, that ends with the same 9 characters',
