@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { needsLinux } from '../test/support/systems.ts';
 import { formatSeeds } from './campaign/record.mjs';
 import { endTurns, failedSeedsIn, run } from './campaign/turn.mjs';
 
@@ -27,7 +28,7 @@ it('writes the seeds in the format of the committed file', () => {
   expect(formatSeeds(JSON.parse(text))).toBe(text);
 });
 
-describe.runIf(process.platform === 'linux')('a turn', () => {
+describe('a turn', () => {
   const IDLE = 'setTimeout(() => {}, 60_000)';
 
   function isAlive(pid) {
@@ -40,6 +41,7 @@ describe.runIf(process.platform === 'linux')('a turn', () => {
 
   /** Starts a turn that detaches a server, and a process that does not belong to the turn. */
   async function start({ server = IDLE, options = {}, afterwards = IDLE }) {
+    needsLinux('/proc');
     const folder = mkdtempSync(join(tmpdir(), 'odradek-turn-'));
     const file = join(folder, 'pid');
     const announce = `fs.writeFileSync('${file}~', String(process.pid)); fs.renameSync('${file}~', '${file}')`;
