@@ -284,11 +284,10 @@ describe(`what ${HIDING} remembers of options`, () => {
     const { pool, serve } = await open(HIDING);
     await watchTables(pool, quietLogger('shop'));
     const { broker, bridge } = await serve();
-    const valuesIn = async (room: string) => {
-      await bridge.caughtUp();
-      return (await broker.room(room).read('labels')).map(({ value }) => value);
-    };
-    return { pool, valuesIn };
+    const read = async (room: string) =>
+      (await broker.room(room).read('labels')).map(({ value }) => value);
+    const valuesIn = (room: string) => bridge.caughtUp().then(() => read(room));
+    return { pool, bridge, valuesIn, read };
   }
 
   it('tells a script, from the claims alone, that it brings back what was hidden', async () => {
@@ -309,14 +308,13 @@ describe(`what ${HIDING} remembers of options`, () => {
   });
 
   it('keeps a script from showing a hidden column, and from lifting a limit', async () => {
-    const { pool, valuesIn } = await openStaff();
+    const { bridge, valuesIn, read } = await openStaff();
     const script = postgres(connect('owner'));
-    for (const options of WIDER) await script.syncTable('staff', options);
-    // The bridge would first wait for a server to claim these calls.
-    await pool.query(`update odradek.audiences set options = options || jsonb_build_object('setAtMs', (options ->> 'setAtMs')::float8 - 10000)
-      where (options ->> 'setAtMs')::float8 > 1000 * extract(epoch from now()) - 10000`);
+    await script.syncTable('staff', WIDER[0]!);
     expect(await valuesIn('names')).toEqual([{ name: 'ann' }]);
-    expect(await valuesIn('phones')).toEqual([{ phone: '555' }]);
+    await script.syncTable('staff', WIDER[1]!);
+    await expect(bridge.caughtUp()).rejects.toThrow('the topic pauses');
+    expect(await read('phones')).toEqual([{ phone: '555' }]);
   });
 
   it('takes back a provisional change when a later log claims it', async () => {

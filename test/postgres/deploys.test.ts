@@ -21,6 +21,7 @@ const app = defineApp({
 });
 const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('status', status)" };
 const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
+const PAUSED = 'the topic pauses';
 
 let server: PostgresServer;
 let count = 0;
@@ -46,10 +47,13 @@ async function start() {
   const warn = (message: string): void => void warnings.push(message);
   const logger: Logger = { debug() {}, info() {}, warn, error: warn, child: () => logger };
   let skippedMs = 0;
-  /** The values that any bridge has written, without repetitions. */
+  /** The values that any bridge of production has written, without repetitions. */
   const written: unknown[] = [];
 
-  async function newServer() {
+  /** A preview has a log of its own. */
+  async function newServer(isPreview = false) {
+    const log = isPreview ? await startBroker({ port: 0 }) : broker;
+    if (isPreview) onTestFinished(() => log.stop());
     const own = newPool();
     const db = postgres(own);
     let onQuery = (_text: string): Promise<void> | void => {};
@@ -61,7 +65,7 @@ async function start() {
       };
       Object.assign(client, { query: observed });
     });
-    const gateway = await startGateway({ app, brokers: broker.brokers });
+    const gateway = await startGateway({ app, brokers: log.brokers });
     const port = gateway.bridgePort();
     const clock = Object.create(port.clock, {
       monotonicMs: { value: () => port.clock.monotonicMs() + skippedMs },
@@ -88,11 +92,21 @@ async function start() {
       call: (options: TableOptions) => db.syncTable('orders', options),
       end: () => db.unsyncTable('orders', NARROW),
       startBridge(): Promise<void> {
-        bridge = db.bridge({ bridgePort: () => ({ ...port, clock, logger, logOf }) });
+        bridge = db.bridge({
+          bridgePort: () => (isPreview ? port : { ...port, clock, logger, logOf }),
+        });
         return bridge.caughtUp();
       },
       caughtUp: () => bridge!.caughtUp(),
       status: () => bridge!.status(),
+      /** Resolves when the bridge has waited in vain for a claim, and has paused the topic. */
+      async pause(): Promise<void> {
+        await until(async () => {
+          skippedMs += UNCLAIMED_MS;
+          return JSON.stringify(await bridge!.status()).includes(PAUSED);
+        });
+        await expect(bridge!.caughtUp()).rejects.toThrow(PAUSED);
+      },
       /** Resolves when the bridge has judged the stored options. `caughtUp` does that first, but waits while the topic pauses. */
       judge: () =>
         new Promise<void>((resolve) => {
@@ -190,22 +204,69 @@ it('does not pause a topic for a starting server that only adds a field', async 
   expect(await hasStored(NARROW)).toBe(true);
 });
 
-it.each(['a slow server', 'a script'])(
-  'gives no warning if %s has set the options long before a bridge of the deploy starts',
-  async (who) => {
-    const { warnings, written, newServer, running, hasStored, skip } = await start();
+it.each(['a column', 'the audience'])(
+  'pauses with an error for as long as a slow server that has hidden %s has no bridge',
+  async (what) => {
+    const { warnings, written, newServer, running, setPrice, skip } = await start();
     const old = await running(WIDE);
     const next = await newServer();
-    await (who === 'a script' ? await newServer() : next).call(NARROW);
-    await old.judge();
-    skip(UNCLAIMED_MS);
-    await until(() => hasStored(WIDE));
-    if (who !== 'a slow server') await next.call(NARROW);
-    await next.startBridge();
+    await (what === 'a column' ? next.call(NARROW) : next.end());
+    await old.pause();
+    await setPrice(2);
     skip(HOUR_MS);
-    expect([await next.row(), await old.row()]).toEqual([HIDDEN, HIDDEN]);
-    expect(written).toEqual([SHOWN, HIDDEN]);
-    expect(warnings).toEqual([]);
+    await old.pause();
+    expect(warnings).toContainEqual(expect.stringContaining('does not follow its tables'));
+    await next.startBridge();
+    await old.caughtUp();
+    expect(written).toEqual([SHOWN, what === 'a column' ? HIDDEN : null]);
+    expect(JSON.stringify(await old.status())).not.toContain(PAUSED);
+  },
+);
+
+it('pauses for a call that it first sees long after it was made', async () => {
+  const { pool, written, newServer, running, setPrice } = await start();
+  await (await running(WIDE)).stop();
+  const old = await newServer();
+  await old.call(WIDE);
+  await (await newServer()).call(NARROW);
+  const { rows } = await pool.query('select clock_timestamp()::text as at');
+  await pool.query("select pg_sleep_until($1::timestamptz + $2 * interval '1 ms')", [
+    rows[0].at,
+    UNCLAIMED_MS,
+  ]);
+  old.startBridge().catch(() => {});
+  await old.pause();
+  await setPrice(2);
+  expect(written).toEqual([SHOWN]);
+});
+
+it('ends the pause when the hiding call turns out to be that of a preview', async () => {
+  const { written, newServer, running, hasStored, setPrice } = await start();
+  const production = await running(WIDE);
+  const preview = await newServer(true);
+  await preview.call(NARROW);
+  await production.pause();
+  await setPrice(2);
+  preview.startBridge().catch(() => {});
+  await until(() => hasStored(WIDE));
+  await production.caughtUp();
+  expect(written).toEqual([SHOWN, { ...SHOWN, price: 2 }]);
+});
+
+it.each(['a field', 'an audience'])(
+  'never shows %s that a preview has added, however late its bridge starts',
+  async (what) => {
+    const { pool, written, newServer, migrate, hasStored, skip } = await start();
+    await postgres(pool).install();
+    await migrate(NARROW);
+    const production = await newServer();
+    await production.startBridge();
+    const preview = await newServer(true);
+    await preview.call(what === 'a field' ? WIDE : { ...WIDE, name: 'debug', key: '-id' });
+    await production.judge();
+    skip(HOUR_MS);
+    await production.caughtUp();
+    expect([written, await hasStored(WIDE)]).toEqual([[HIDDEN], false]);
   },
 );
 
@@ -260,20 +321,44 @@ it('does not follow an old migration that lacks a newer field, but shows a hidde
   expect(written).toEqual([SHOWN, { ...HIDDEN, id: 1 }]);
 });
 
-it('pauses only once for a server that keeps failing before its bridge, and then warns', async () => {
-  const { warnings, newServer, running, hasStored, skip } = await start();
+it('pauses for a migration that hides one column and brings back another', async () => {
+  const { pool, written, running, migrate, setPrice } = await start();
+  await pool.query("alter table orders add note text default 'none'");
+  const newest = { ...NARROW, value: "jsonb_build_object('status', status, 'note', note)" };
+  await (await running(WIDE)).stop();
+  const next = await running(newest);
+  await migrate(WIDE);
+  await next.pause();
+  await setPrice(2);
+  await migrate(newest);
+  await next.caughtUp();
+  expect(written).toEqual([SHOWN, { ...HIDDEN, note: 'none' }]);
+});
+
+it('pauses for a server that keeps failing before its bridge, until one with the earlier call starts', async () => {
+  const { newServer, running, hasStored, setPrice } = await start();
   const old = await running(WIDE);
-  for (const isFirst of [true, false]) {
+  for (const price of [2, 3]) {
     await (await newServer()).call(NARROW);
-    await old.judge();
-    expect(await hasStored(NARROW)).toBe(isFirst);
-    skip(UNCLAIMED_MS);
-    await until(() => hasStored(WIDE));
+    await old.pause();
+    await setPrice(price);
+    expect(await hasStored(NARROW)).toBe(true);
+    await running(WIDE);
+    expect(await old.row()).toEqual({ ...SHOWN, price });
   }
-  expect([await old.row(), warnings]).toEqual([SHOWN, []]);
-  skip(HOUR_MS);
-  await old.caughtUp();
-  expect(warnings).toEqual([expect.stringContaining('has put them back')]);
+});
+
+it('brings back no audience that a starting server has ended since the old one has looked', async () => {
+  const { pool, newServer, running } = await start();
+  const old = await running(NARROW);
+  const next = await newServer();
+  const holding = old.holdNextChange();
+  await next.call(WIDE);
+  const release = await holding;
+  await next.end();
+  release();
+  await old.pause();
+  expect((await pool.query('select from odradek.audiences')).rowCount).toBe(0);
 });
 
 it('puts nothing back that a new server has claimed since the old one has looked', async () => {

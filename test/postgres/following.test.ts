@@ -94,8 +94,12 @@ async function start() {
         onTestFinished(() => clearInterval(timer));
         const hasCaughtUp = () =>
           Promise.race([site.bridge.caughtUp().then(() => true), sleep(150, false)]);
-        await until(hasCaughtUp);
-        clearInterval(timer);
+        await until(hasCaughtUp).finally(() => clearInterval(timer));
+      },
+      /** Resolves with the rows that stay when the bridge has waited in vain for a claim. */
+      async pausedRows(): Promise<unknown[]> {
+        await expect(site.skipWaits()).rejects.toThrow('the topic pauses');
+        return (await broker.room('team/1').read(orders)).map(({ value }) => value);
       },
       async rows(room = 'team/1'): Promise<Record<string, unknown>> {
         await site.bridge.caughtUp();
@@ -680,8 +684,8 @@ const PRICED = { 1: 'open100', 2: 'open100', 3: 'open100' };
 const AS_OF_EARLIER_RELEASE =
   "update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'";
 const ROW = 'to_jsonb(orders.*)';
-const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status || technician)" };
-const OF_TOM = { 1: 'opentom', 2: 'opentom', 3: 'opentom' };
+const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status, 'by', technician)" };
+const ONLY_OPEN = [1, 2, 3].map(() => ({ status: 'open' }));
 
 it('shows nothing of a preview in a topic that only a migration has set up', async () => {
   const { pool, db, elsewhere, serve } = await start();
@@ -700,7 +704,7 @@ it('shows nothing of a preview in a topic that only a migration has set up', asy
   expect(production.logged.join()).toContain('has put them back');
 });
 
-it('follows a migration and a script, and lets no preview undo them', async () => {
+it('follows a migration and a script that hides, and lets no preview undo them', async () => {
   const { pool, db, elsewhere, serve, printedByExit } = await start();
   const ofPreview = elsewhere();
   await ofPreview.syncTable('orders', WITH_PRICE);
@@ -716,20 +720,18 @@ it('follows a migration and a script, and lets no preview undo them', async () =
 
   const script = elsewhere();
   // It could be the earlier version of the app, with a bridge that starts late.
-  for (const options of [WITH_PRICE, { ...WITH_PRICE, key: 'id::text' }, { ...ALL, value: ROW }]) {
+  for (const options of [WITH_TECHNICIAN, { ...ALL, value: ROW }]) {
     await script.syncTable('orders', options);
     expect(printedByExit()).toMatch(
       /syncTable for public.orders in orders does not hold.*migration/,
     );
     await production.skipWaits();
-    expect(await production.rows()).toEqual(OPEN);
-    expect(await production.broker.room('team/1').get(orders, '1')).not.toHaveProperty(
-      'value.price',
-    );
+    const rows = await production.broker.room('team/1').read(orders);
+    expect(rows.map(({ value }) => value)).toEqual(ONLY_OPEN);
   }
-  await script.syncTable('orders', WITH_TECHNICIAN);
-  await production.skipWaits();
-  expect(await production.rows()).toEqual(OF_TOM);
+  await script.syncTable('orders', WITH_PRICE);
+  expect(printedByExit()).toMatch(/does not hold.*the topic pauses/);
+  expect(await production.pausedRows()).toEqual(ONLY_OPEN);
   await script.unsyncTable('orders', ALL);
   await production.skipWaits();
   expect(await production.rows()).toEqual({});
@@ -745,11 +747,10 @@ it('takes back what had counted as a script when a preview claims it', async () 
   const { rows, skipWaits } = await serve();
   const all = async () => [await rows(), await rows('team/2'), await rows('team/3')];
   const ofPreview = elsewhere();
-  await ofPreview.syncTable('orders', WITH_PRICE);
   await ofPreview.syncTable('orders', { ...ALL, name: 'debug', room: "'team/2'" });
   await ofPreview.unsyncTable('orders', { topic: orders, name: 'ended' });
   await skipWaits();
-  expect(await all()).toEqual([PRICED, OPEN, {}]);
+  expect(await all()).toEqual([OPEN, {}, {}]);
   await serve(undefined, ofPreview).catch(() => {});
   expect(await all()).toEqual([OPEN, {}, OPEN]);
 });
@@ -763,7 +764,7 @@ it('follows no script that shows more while a bridge of another log makes no cla
   await pool.query(`insert into odradek.cursors (log, topic, position, holder)
     select 'of 0.3.0', unnest('{"",orders}'::text[]), 0, 'its bridge'`);
   const script = elsewhere();
-  await script.syncTable('orders', WITH_PRICE);
+  await script.syncTable('orders', { ...WITH_PRICE, name: 'debug' });
   expect(printedByExit()).toContain('stop that bridge');
   await skipWaits();
   skip(3_600_000);
@@ -777,8 +778,8 @@ it('follows no script that shows more while a bridge of another log makes no cla
     ${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`);
   await skipWaits();
   expect(await rows()).toEqual(OPEN);
-  await pool.query("update odradek.cursors set holder = null where log = 'of 0.3.0'");
-  await script.syncTable('orders', WITH_PRICE);
+  await pool.query(`update odradek.cursors set holder = null where log = 'of 0.3.0';
+    ${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`);
   await skipWaits();
   expect([await rows(), printedByExit()]).toEqual([PRICED, '']);
 });
@@ -798,21 +799,33 @@ it('lets a migration of 0.3.0 show more, but no other program of that release', 
   expect(await rows()).toEqual(PRICED);
 });
 
-it('follows a script in all but the audiences that the server has declared', async () => {
+it('follows no script in an audience that the server has declared, or in a new one', async () => {
   const { db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', ALL);
-  const { rows, skipWaits } = await serve();
+  const { rows, pausedRows } = await serve();
   const script = elsewhere();
   await script.syncTable('orders', ALL);
   expect(printedByExit()).toBe('');
+  await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
+  expect(printedByExit()).toContain('cannot be told from a preview');
+  expect([await rows(), await rows('team/2')]).toEqual([OPEN, {}]);
   await script.unsyncTable('orders', ALL);
   expect(printedByExit()).toMatch(/unsyncTable for public.orders.*deploy that call/);
   await script.syncTable('orders', WITH_PRICE);
   expect(printedByExit()).toContain('the servers have made another call');
-  await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
-  expect(printedByExit()).toBe('');
-  await skipWaits();
-  expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
+  expect(await pausedRows()).toEqual(ONLY_OPEN);
+});
+
+it('keeps the rows when a script names a renamed table, until a migration does', async () => {
+  const { pool, db, elsewhere, serve } = await start();
+  await db.install();
+  await pool.query(await db.sql.syncTable('orders', ALL));
+  const { rows, pausedRows } = await serve();
+  await pool.query('alter table orders rename to jobs');
+  await elsewhere().syncTable('jobs', WITH_PRICE);
+  expect(await pausedRows()).toEqual(ONLY_OPEN);
+  await pool.query(await db.sql.syncTable('jobs', WITH_PRICE));
+  expect(await rows()).toEqual(PRICED);
 });
 
 it("resolves a script's call that it cannot foresee, and says so", async () => {

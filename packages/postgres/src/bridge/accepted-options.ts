@@ -3,7 +3,7 @@
  *
  * The log remembers the options that it has accepted, because a restore of the database takes back all that is stored there.
  * A change by a migration or a server of this log counts, and one by a later log does not. A change that no log claims counts
- * as that of a script, unless it may bring back what the log has stopped showing (history.ts).
+ * as that of a script if it only hides something. Any other could be that of a preview whose bridge has yet to start.
  */
 import type { SourceLog } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
@@ -12,7 +12,7 @@ import type { Definition, StoredDefinition } from '../tables/declarations.ts';
 import { entryOf, seniorsOf, shapesOf, type Accepted, type Claims, type Survey } from './claims.ts';
 import { historyAfter, mayShowMore, whyHidden, type Shown } from './history.ts';
 
-/** A preview calls `syncTable` before it starts its bridge. So a call counts as that of a script only after this time. */
+/** A server calls `syncTable` before it starts its bridge. So a call is followed or reported as a script's only after this time. */
 export const UNCLAIMED_MS = 10_000;
 
 export const WAY_THROUGH =
@@ -38,6 +38,7 @@ export type Verdict = 'counts' | 'unclaimed' | { readonly refused: string };
 const IS_RESTORED = { refused: 'the database was restored' };
 const IS_OF_PREVIEW = { refused: 'a server of a later log has made the change' };
 const IS_OLD = { refused: 'the options are older than those of the rooms' };
+const IS_RENAMED = { refused: 'the audience has a new name, under which it does not count' };
 const PROVISIONAL_MAX = 100;
 
 export interface Case {
@@ -125,7 +126,9 @@ export function whyUnclaimedFails(
   // If its bridge starts later, it makes no claim by which the change could be taken back.
   if (setAtMs === null && showsMore && !survey.migrated.includes(topic))
     return 'a program with an earlier release of Odradek has made the change, and may be a preview (upgrade that program)';
-  return whyHidden(shown, wanted, shapes);
+  const reason = whyHidden(shown, wanted, shapes);
+  if (reason !== undefined || setAtMs === null || !showsMore) return reason;
+  return 'the options may show more, and a program without a bridge cannot be told from a preview that is starting';
 }
 
 /** A log publishes what it accepts before it remembers it. So the database has an earlier revision only after a restore. */
@@ -153,16 +156,19 @@ export function judgeChange(it: Case, stored: StoredDefinition): Verdict {
   return stored.isOfMigration ? 'counts' : 'unclaimed';
 }
 
-/** For an audience that the database no longer has. `stored` has those of the topic. */
+/** For an audience that the database no longer has. `stored` has those of the topic, and `kept` those that count or are declared. */
 export function judgeRemoval(
   it: Case,
   removed: AudienceKey,
   stored: readonly StoredDefinition[],
+  kept: readonly Definition[],
 ): Verdict {
   const { topic, memory, survey, sinceMs } = it;
   // It has taken the new name of its table, and is judged under that.
-  if (stored.some((one) => one.name === removed.name && !isAmong(memory.definitions, one)))
-    return 'counts';
+  const renamed = stored.filter(
+    (one) => one.name === removed.name && !isAmong(memory.definitions, one),
+  );
+  if (renamed.length > 0) return renamed.some((one) => isAmong(kept, one)) ? 'counts' : IS_RENAMED;
   // A log that was itself restored has no claims either, and must not bring back an audience that has ended since.
   if (isRestored(it)) return entryOf(survey.own?.accepted, topic) ? IS_RESTORED : 'unclaimed';
   const hasRemovedIt = (claims: Claims): boolean => hasRemoved(claims, removed, memory);

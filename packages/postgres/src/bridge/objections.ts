@@ -9,6 +9,8 @@ import { entryOf, surveying, type Survey } from './claims.ts';
 const LOCK_MS_MAX = 500;
 const IS_DECLARED =
   'the servers have made another call for this audience, and keep to it while they make it';
+const PAUSES =
+  'If the call takes out or replaces anything, the topic pauses until a server or a migration sets its options';
 
 /**
  * Resolves with the end of a sentence about the call, or with undefined if it will hold. `wanted` is undefined for an audience
@@ -22,7 +24,7 @@ export async function warningOf(
   try {
     const objection = await objectionTo(pool, audience, wanted);
     if (objection === undefined) return undefined;
-    return `does not hold unless this process is a server of the app and starts a bridge with the same pool: ${objection}. ${WAY_THROUGH}`;
+    return `does not hold unless this process is a server of the app and starts a bridge with the same pool: ${objection}. ${PAUSES}. ${WAY_THROUGH}`;
   } catch (error) {
     return `is stored, but it could not be foreseen whether the servers will undo it: ${(error as Error).message}. They log a warning if they do`;
   }

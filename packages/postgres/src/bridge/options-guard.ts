@@ -3,7 +3,8 @@
  * those that the log has accepted (accepted-options.ts).
  *
  * Each read of rows also returns the options of its snapshot. Where they differ, the topic is *disputed*, and its rows are not
- * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation.
+ * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation. If nobody has
+ * claimed the change, and the wanted options may show what it hides, the bridge does neither. Time alone never shows more.
  *
  * So that two apps do not take turns for ever, each log publishes what it wants (claims.ts). Among the servers of one log
  * the latest declaration holds, as a deploy needs it, while a server wants it (roll-call.ts). Among logs the senior one wins.
@@ -14,7 +15,7 @@ import type { Queryable } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
-import { textOf, withDeclared } from '../tables/declarations.ts';
+import { keyOf, textOf, withDeclared } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
@@ -25,14 +26,16 @@ import { readMemory, writeMemory, type Case, type Memory } from './accepted-opti
 import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
 import { withHidingMigrations } from './hiding-migrations.ts';
-import { PutBacks, deviationsOf, type Deviation } from './put-backs.ts';
-import { RollCall } from './roll-call.ts';
+import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
+import { RollCall, type Unwanted } from './roll-call.ts';
 
 const RETRY_MS = 30_000;
 /** A senior log has judged a change after this time. */
 const SENIOR_MS = 3 * UNCLAIMED_MS;
 const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
+const AWAITS_CLAIM =
+  'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -44,6 +47,8 @@ interface Dispute {
   /** Why it cannot be ended now. */
   readonly problem?: string;
   readonly retryMs?: number;
+  /** The audiences that the problem is about. The database may no longer have them. */
+  readonly audiences?: readonly AudienceKey[];
   /** Set while it waits for another log to claim or to judge a change. `options` is a text of all that the database had then. */
   readonly wait?: { readonly options: string; readonly sinceMs: number };
 }
@@ -100,6 +105,11 @@ export class OptionsGuard {
   /** Whether `settle` has yet to look at a dispute. */
   get hasNewDisputes(): boolean {
     return [...this.#disputes.values()].some(({ problem, wait }) => !problem && !wait);
+  }
+
+  get unwanted(): Unwanted[] {
+    const awaited = [...this.#disputes.values()].flatMap(({ audiences = [] }) => audiences);
+    return [...awaited.map((it) => ({ ...it, problem: AWAITS_CLAIM })), ...this.rollCall.unwanted];
   }
 
   isDisputed(topic: string): boolean {
@@ -241,19 +251,20 @@ export class OptionsGuard {
     return true;
   }
 
-  /** A server that has made its call a moment ago claims it as soon as its bridge starts. */
+  /** A server claims its call as soon as its bridge starts, which may take any time. */
   #waitsForDeploy(
     { port }: OwnCursors,
     survey: Survey,
     topic: string,
     deviations: readonly Deviation[],
   ): boolean {
-    // A put-back that has failed has had its wait.
-    if (this.#disputes.get(topic)?.retryMs !== undefined) return false;
-    return (
-      this.#putBacks.mayReveal(deviations, survey) &&
-      this.#wait(port.clock, survey, topic) < UNCLAIMED_MS
-    );
+    const audiences = deviations.filter((it) => mayReveal(it, survey)).map(keyOf);
+    if (audiences.length === 0) return false;
+    const isOverdue =
+      this.problemOf(topic) === AWAITS_CLAIM ||
+      this.#wait(port.clock, survey, topic) >= UNCLAIMED_MS;
+    if (isOverdue) this.#report(topic, { problem: AWAITS_CLAIM, audiences });
+    return true;
   }
 
   /** Returns for how long the dispute has waited for another log, with the options that the database has now. */
@@ -300,8 +311,9 @@ export class OptionsGuard {
       const shown = typeof verdict === 'object' ? earlier : one;
       if (shown) kept.push(shown);
     }
+    const counting = withDeclared(kept, declaration);
     for (const one of memory.definitions.filter((each) => !isAmong([...named, ...stored], each))) {
-      const verdict = judgeRemoval(it, one, stored);
+      const verdict = judgeRemoval(it, one, stored, counting);
       if (verdict === 'unclaimed') unclaimed.push({ ...one, setAtMs: null });
       if (typeof verdict !== 'object') continue;
       reasons.push(verdict.refused);
@@ -358,12 +370,15 @@ export class OptionsGuard {
     if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return false;
     const declarations = this.#declarations;
     const declaration = declarations.get(topic);
-    const judged = [...wanted, ...storedOf(survey, topic)];
+    const surveyed = storedOf(survey, topic);
+    const judged = [...wanted, ...surveyed];
+    const staying = surveyed.filter((it) => isAmong(wanted, it));
     // A later server may have published its call since the survey, and may be writing rows by it.
     const isCurrent = async (present: readonly Definition[], within: Queryable): Promise<boolean> =>
       (await lockDeclaration(within, cursors, topic))?.atMs === claim?.atMs &&
       !declarations.isChanging &&
       declarations.get(topic) === declaration &&
+      staying.every((it) => isAmong(present, it)) &&
       present.every((one) => judged.some((it) => showsSame(it, one)));
     try {
       const reason = [...new Set(reasons)].join('; ') || 'a server has declared the audience';

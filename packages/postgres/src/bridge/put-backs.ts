@@ -3,13 +3,14 @@
  * a warning, and whether it should wait.
  *
  * The new server of a deploy stores its options before its bridge can claim them. Until then the old servers cannot tell it
- * from a script or a preview. So they warn only if no server of their log has adopted the change after a while.
+ * from a script or a preview. So they put nothing back that it may have hidden, and warn of another put-back only if no server
+ * of their log has adopted the change after a while.
  */
 import type { BridgePort } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
 import { differencesOf, keyOf, showsSame, textOf } from '../tables/declarations.ts';
 import type { Definition, StoredDefinition } from '../tables/declarations.ts';
-import { UNCLAIMED_MS, WAY_THROUGH, definitionOf } from './accepted-options.ts';
+import { WAY_THROUGH, definitionOf } from './accepted-options.ts';
 import { hasRemoved, hasSet, isRestored, type Case } from './accepted-options.ts';
 import { entryOf, shapesOf, type Survey } from './claims.ts';
 import { hasShown, mayShowMore } from './history.ts';
@@ -61,10 +62,18 @@ function causeOf(
   const isOfOtherLog = survey.others.some((log) =>
     stored ? hasSet(log, stored) : hasRemoved(log, audience, memory),
   );
-  if (isOfOtherLog || isRestored(it) || stored?.setAtMs === null) return 'foreign';
-  if (stored === undefined || (stored.setAtMs ?? 0) > memory.latestMs) return 'unclaimed';
+  if (isOfOtherLog || stored?.setAtMs === null) return 'foreign';
+  if ((stored?.setAtMs ?? 0) > memory.latestMs) return 'unclaimed';
+  if (isRestored(it)) return 'foreign';
+  if (stored === undefined) return 'unclaimed';
   // Only a put-back keeps an earlier time. An old server can make one just before the new server has published its claims.
   return hasShown(memory, stored) ? 'own' : 'foreign';
+}
+
+/** Whether a server that is starting may have hidden something, which a put-back would show again. */
+export function mayReveal({ stored, wanted, cause }: Deviation, survey: Survey): boolean {
+  if (cause !== 'unclaimed' || wanted === undefined) return false;
+  return stored === undefined || mayShowMore({ definitions: [stored] }, wanted, shapesOf(survey));
 }
 
 const nameOf = (deviation: Deviation): string =>
@@ -77,22 +86,6 @@ export class PutBacks {
 
   constructor(port: Pick<BridgePort, 'clock' | 'logger'>) {
     this.#port = port;
-  }
-
-  /**
-   * Whether a server that is starting may have hidden something, which a put-back would show again. A change gets this benefit
-   * only once, because a server that keeps failing would otherwise pause the topic for good.
-   */
-  mayReveal(deviations: readonly Deviation[], survey: Survey): boolean {
-    if (deviations.some(({ cause }) => cause === 'foreign')) return false;
-    return deviations.some((it) => {
-      const { stored, wanted, cause } = it;
-      if (cause !== 'unclaimed' || wanted === undefined || this.#unadopted.has(nameOf(it)))
-        return false;
-      if (stored === undefined) return true;
-      const isOfRecentCall = !stored.isOfMigration && survey.nowMs - stored.setAtMs! < UNCLAIMED_MS;
-      return isOfRecentCall && mayShowMore({ definitions: [stored] }, wanted, shapesOf(survey));
-    });
   }
 
   /** To be called after a put-back. */

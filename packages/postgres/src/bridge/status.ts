@@ -14,7 +14,7 @@ import type { Unwanted } from './roll-call.ts';
 /** An older status means that the database does not answer, which counts as lag. */
 const FRESH_MS = 5000;
 
-/** An audience that an aborted deploy has ended is listed, too. */
+/** An audience that an aborted deploy or an unclaimed call has ended is listed, too. */
 function withUnwanted(
   tables: BridgeStatus['tables'],
   unwanted: readonly Unwanted[],
@@ -30,7 +30,7 @@ function withUnwanted(
 
 export async function statusOf(
   cursors: Cursors,
-  unwanted: readonly Unwanted[] = cursors.guard.rollCall.unwanted,
+  unwanted: readonly Unwanted[] = cursors.guard.unwanted,
 ): Promise<BridgeStatus> {
   const [status, polled, nowMs] = await cursors.sql.run<[BridgeStatus, Polled, number]>(
     bookkeeping(
