@@ -40,7 +40,7 @@ const run = (program: string, ...args: string[]): Promise<unknown> =>
 let databases = 0;
 
 /** Makes both backups, and opens a page that shows two rooms. The id `shout` publishes its text to everyone. */
-async function start(indexed = 'to_jsonb(id)') {
+async function start({ indexed = 'to_jsonb(id)', value = 'to_jsonb(text)', hasView = false } = {}) {
   const folder = await temporaryFolder();
   onTestFinished(async () => folder[Symbol.asyncDispose]());
   const at = (name: string): string => join(folder.path, name);
@@ -52,9 +52,9 @@ async function start(indexed = 'to_jsonb(id)') {
   onTestFinished(() => pool.end());
   await pool.query(`create table notes (id text primary key, readers text, text text, is_posted boolean);
     insert into notes values ('plan', 'all', '', false), ('menu', 'all', '', false),
-      ('offer', 'board', '', true), ('agenda', 'board', '', false)`);
+      ('offer', 'board', '', true), ('agenda', 'board', '', false), ('notice', 'all', '', true);
+    alter table notes add is_hidden boolean default false, add changed_at timestamptz`);
   const db = postgres(pool);
-  const value = 'to_jsonb(text)';
   await db.syncTable('notes', { topic: notes, room: "'notes/' || readers", value });
   await db.syncTable('notes', {
     topic: posters,
@@ -69,14 +69,20 @@ async function start(indexed = 'to_jsonb(id)') {
     value: indexed,
   });
   const writeInSql = db.mutation(write, async (tx, args) => {
-    await tx.query('update notes set text = $2 where id = $1', args);
+    await tx.query('update notes set text = $2, changed_at = now() where id = $1', args);
     if (args[0] === 'shout')
       await tx.query("select odradek.publish('notes/all', 'notes', $1, to_jsonb($2::text))", args);
   });
   const app = defineApp({
     topics: [notes, posters],
     authenticate: () => ({ id: 'bob' }),
-    rooms: { 'notes/:readers': { read: () => true, mutations: [writeInSql] } },
+    rooms: {
+      'notes/:readers': {
+        read: () => true,
+        mutations: [writeInSql],
+        ...(hasView && { view: { notes: () => true } }),
+      },
+    },
   });
   async function serve(dataDir: string) {
     const broker = await startBroker({ app, port: 0, httpPort, dataDir, logger: quietLogger('') });
@@ -157,7 +163,7 @@ it.each([
   ['Postgres and the log', 'backup'],
   ['Postgres alone', 'log'],
 ] as const)(
-  'confines the pending calls of a tab that had seen the loss in another room, after a restore of %s',
+  'lets the pending calls of a tab that had seen the loss in another room show nothing, after a restore of %s',
   async (_, log) => {
     const { pool, lost, ofAll, call, restore, outcomeOf } = await start();
     await pool.query('update notes set is_posted = false');
@@ -165,17 +171,68 @@ it.each([
     await lost.stop();
     await call('board', 'offer', 'in a shown room');
     await call('desk', 'offer', 'in another room');
-    await call('board', 'agenda', 'budget');
+    await call('board', 'agenda', 'in its own room');
+    await call('board', 'absent', 'nowhere');
     await restore(log);
-    expect(await outcomeOf(3)).toEqual({
-      texts: ['budget'],
-      refusals: ['Superseded in a shown room', 'Superseded in another room'],
+    expect(await outcomeOf(4)).toEqual({
+      texts: [],
+      refusals: ['a shown room', 'another room', 'its own room'].map((it) => `Superseded in ${it}`),
     });
   },
 );
 
+it.each([
+  ['its row', 'case when not is_hidden then to_jsonb(text) end'],
+  ['its column', "jsonb_build_object('text', case when not is_hidden then text end)"],
+  ['a part of its text', 'to_jsonb(case when is_hidden then left(text, 1) else text end)'],
+])('repeats no call if a lost change had hidden %s in its own room', async (_, value) => {
+  const { pool, lost, call, restore, outcomeOf } = await start({ value });
+  await pool.query("update notes set is_hidden = true where id = 'plan'");
+  await lost.bridge.caughtUp();
+  await (await call('all', 'plan', 'secret')).settled();
+  await (await call('all', 'menu', 'soup')).settled();
+  await lost.stop();
+  await restore('backup');
+  expect(await outcomeOf(2)).toEqual({ texts: ['soup'], refusals: ['Superseded secret'] });
+});
+
+it('repeats no call that would show in another topic of its own room', async () => {
+  const value = "case when readers = 'board' or is_posted then to_jsonb(text) end";
+  const { pool, lost, ofAll, call, restore, outcomeOf } = await start({ value });
+  await pool.query("update notes set is_posted = false where id = 'notice'");
+  await until(() => ofAll.get('notice') === undefined);
+  await (await call('all', 'notice', 'secret')).settled();
+  await lost.stop();
+  await restore('copy');
+  expect(await outcomeOf(1)).toEqual({ texts: [], refusals: ['Superseded secret'] });
+});
+
+it('repeats calls that publish, and that store the time of their run', async () => {
+  const value = "jsonb_build_object('text', text, 'at', changed_at, 'long', 9007199254740993)";
+  const { lost, call, restore, outcomeOf } = await start({ value });
+  for (const [id, text] of [
+    ['menu', 'soup'],
+    ['shout', 'hello'],
+    ['menu', 'stew'],
+  ] as const)
+    await (await call('all', id, text)).settled();
+  await lost.stop();
+  await restore('backup');
+  expect(await outcomeOf(3)).toEqual({ texts: ['stew'], refusals: [] });
+});
+
+it('repeats no call under a view, which may hide a row by a lost change of another', async () => {
+  const { lost, call, restore, outcomeOf } = await start({ hasView: true });
+  await (await call('all', 'menu', 'soup')).settled();
+  await lost.stop();
+  await restore('copy');
+  expect(await outcomeOf(1)).toEqual({ texts: [], refusals: ['Superseded soup'] });
+});
+
 it('repeats no accepted call while an audience can change without a note', async () => {
-  const { lost, call, restore, outcomeOf } = await start("to_jsonb(current_setting('port'))");
+  const { lost, call, restore, outcomeOf } = await start({
+    indexed: "to_jsonb(current_setting('port'))",
+  });
   await (await call('board', 'agenda', 'budget')).settled();
   await lost.stop();
   await restore('copy');

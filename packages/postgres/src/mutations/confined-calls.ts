@@ -1,8 +1,8 @@
 /**
- * Keeps a call from showing anything outside its room if a restore may have undone a change that had made its rows private. The
- * room server decides which calls are confined in this way (admission/mutations/undone-calls.ts of the rooms).
+ * Finds what a call would show if a restore may have undone a change that had made its rows private. The room server
+ * decides which calls are confined in this way, and what they may show (admission/mutations/undone-calls.ts of the rooms).
  */
-import type { Confinement } from '@odradek/rooms/bridges';
+import type { Confinement, ShownValue } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
@@ -10,9 +10,10 @@ import { ARE_NOTES_FULL, OWN_NOTES, blindSpotOf, notedIn, type Noted } from './c
 import type { OpenCall } from './created-parents.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
-interface Place {
-  readonly room: string;
-  readonly topic: string;
+/** A call with more new values is refused. */
+const VALUES_MAX = 1000;
+
+interface NewValue extends ShownValue {
   /** Set if an expression fails on a row, whose room is then unknown. */
   readonly problem: string | null;
 }
@@ -20,7 +21,7 @@ interface Place {
 /** A page gets only the reason, and the server's log gets the details. */
 const escaping = (details: string): Refused => ({
   errorName: 'Superseded',
-  reason: 'this call was made before a restore, and might now show its changes outside its room',
+  reason: 'this call was made before a restore, and might now show what a lost change had hidden',
   cause: new Error(details),
 });
 
@@ -54,38 +55,38 @@ async function findEscape(
   if (notes!.blindSpot !== null) return `its changes cannot be traced in ${notes!.blindSpot}`;
   if (notes!.areFull) throw new Error('the triggers note no changes until a bridge has caught up');
 
-  const places = [await publishedPlaces(sql)];
+  const values = await publishedValues(sql);
   for (const noted of await notedIn(sql, OWN_NOTES)) {
     if (noted.ids === null) return `it may have changed any row of ${noted.table}`;
-    places.push(await changedPlaces(sql, noted));
+    if (values.length <= VALUES_MAX) values.push(...(await changedValues(sql, noted)));
   }
-  const outside = places.flat().find((it) => it.problem !== null || !confinement.allows(it));
-  if (outside === undefined) return undefined;
+  if (values.length > VALUES_MAX) return `it would show more than ${VALUES_MAX} values`;
+  const failed = values.find(({ problem }) => problem !== null);
   // The text of a problem may quote the row.
-  return outside.problem === null
-    ? `it would put a value into the topic ${outside.topic} of the room ${outside.room}`
-    : `an expression of syncTable fails on a row that it has changed in the topic ${outside.topic}`;
+  return failed
+    ? `an expression of syncTable fails on a row that it has changed in the topic ${failed.topic}`
+    : confinement.whyExceeded(values);
 }
 
 /** A recheck has no topic. */
-const publishedPlaces = (sql: Queryable): Promise<Place[]> =>
+const publishedValues = (sql: Queryable): Promise<NewValue[]> =>
   select(
     sql,
-    `select distinct room, topic, null as problem from odradek.changes
-     where transaction = pg_current_xact_id() and topic <> '' and value is not null`,
+    `select room, topic, key, value, version, false as "isOfTable", null as problem from odradek.changes
+     where transaction = pg_current_xact_id() and topic <> '' and value is not null limit ${VALUES_MAX + 1}`,
   );
 
 /** A value that its room has been shown already reveals nothing. The digest is that of `odradek.refresh`. */
-const changedPlaces = (sql: Queryable, { audience, ids }: Noted): Promise<Place[]> =>
+const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<NewValue[]> =>
   select(
     sql,
-    `select distinct it.room, topic, it.problem
+    `select it.room, topic, it.key, it.value, version, true as "isOfTable", it.problem
      from odradek.audiences as audience, odradek.evaluate(audience, $2::text[]) as it
      where audience.id = $1 and not exists (
        select from odradek.shown
        where shown.audience = $1 and shown.id = it.id collate "C" and shown.room = it.room collate "C"
          and shown.key = it.key collate "C" and digest = hashtextextended(it.value collate "C", audience.version)
        offset 0
-     )`,
+     ) limit ${VALUES_MAX + 1}`,
     [audience, ids],
   );

@@ -91,7 +91,7 @@ export function outsideFunctionOf<Args>(
           : await call.whyUndone?.(opened.incarnation);
         let verdict = terms && 'reason' in terms ? terms : await decide(call, sql, opened);
         const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
-        if (terms && 'allows' in terms && !('reason' in verdict))
+        if (terms && 'whyExceeded' in terms && !('reason' in verdict))
           verdict = (await refusalOfEscape(open, terms)) ?? verdict;
         if (orphans !== undefined && !('reason' in verdict))
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;

@@ -33,10 +33,21 @@ export interface OrphanCheck {
   refusalOf(created: CreatedRows): Promise<DraftRefused | undefined>;
 }
 
+/** A value that an open transaction would put into a room. It is JSON, and the key is a stored key. */
+export interface ShownValue {
+  readonly room: string;
+  readonly topic: string;
+  readonly key: string | null;
+  readonly value: string;
+  readonly version: number;
+  /** False if it was published. */
+  readonly isOfTable: boolean;
+}
+
 /** The terms on which a call may run if a restore may have taken back rows that its user had seen. */
 export interface Confinement {
-  /** Whether the call may put a value there. */
-  allows(place: { readonly room: string; readonly topic: string }): boolean;
+  /** Takes all new values of the call. Resolves with undefined if it may commit, or else with a reason that quotes none of them. */
+  whyExceeded(values: readonly ShownValue[]): Promise<string | undefined>;
 }
 
 /** A call of a mutation in a database, as a room server makes it. */

@@ -4,7 +4,7 @@ import { answerAboutOrphans } from '../admission/outside-orphans.ts';
 import type { Services } from '../services.ts';
 import type { BridgePort } from './api.ts';
 import { sourceOf } from './chunks.ts';
-import { validateChange } from './validate-change.ts';
+import { validateChange } from '../admission/validate-change.ts';
 import { sourceLogs } from './source-logs.ts';
 
 interface Host extends Pick<BridgePort, 'recheck'> {

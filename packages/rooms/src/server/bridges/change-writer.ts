@@ -8,14 +8,28 @@ import type { Services } from '../services.ts';
 import { AdoptionGuard } from './adoption-guard.ts';
 import type { OutsideChange, WriteResult } from './api.ts';
 import { withoutOvertaking } from './call-order.ts';
-import { chunksOf, recordsOfChunk, type Source } from './chunks.ts';
-import { isNewEvent } from './validate-change.ts';
+import { chunksOf, recordsOfChunk, transactionsOf, type Source } from './chunks.ts';
+import { proofOfShown } from '../admission/shown-proofs.ts';
+import { isNewEvent } from '../admission/validate-change.ts';
 import { Turns } from '../users/turns.ts';
 
 interface Appended {
   /** That of the room. */
   readonly position: number;
   readonly refused: ReadonlySet<OutsideChange>;
+}
+
+function withProofs(
+  { services, room, topic }: { services: Services; room: string; topic: string },
+  changes: readonly OutsideChange[],
+): readonly OutsideChange[] {
+  if (!changes.some(({ call }) => call)) return changes;
+  return transactionsOf(changes).flatMap((group) => {
+    const last = group.at(-1)!;
+    if (!last.call) return group;
+    const proof = proofOfShown(services, { ...last.call, room, topic }, group);
+    return [...group.slice(0, -1), { ...last, call: { ...last.call, proof } }];
+  });
 }
 
 export class ChangeWriter {
@@ -42,7 +56,7 @@ export class ChangeWriter {
       const guard = log.partition.hasRows ? AdoptionGuard.of(place, changes) : undefined;
       const refused: { position: number; problem: string }[] = [];
       let position = -1;
-      for (const chunk of chunksOf(room, changes)) {
+      for (const chunk of chunksOf(room, withProofs(place, changes))) {
         const appended = await this.#append(log, source, room, chunk, guard);
         position = appended.position;
         for (const change of appended.refused)

@@ -1,7 +1,7 @@
 /** Divides the changes of a room into chunks, each of which becomes part of one batch, and makes their records. */
 import type { HeaderInput } from '@odradek/protocol';
 import { CHANGED_ROWS_MAX } from '../../mutations/draft.ts';
-import { SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
+import { PROOF_HEADER, SOURCE_HEADER, TABLE_HEADER } from '../../records/keys.ts';
 import { tagOfSource } from '../log/followed-rows.ts';
 import { sourceWriterOf, textHeader } from '../log/log-record.ts';
 import { MORE, recordsOfGroup, type GroupMember } from '../log/writes/record-group.ts';
@@ -111,7 +111,8 @@ export function recordsOfChunk(
         });
     const call = last.call && { ...last.call, author: last.author };
     const headers = group === groups.at(-1) ? ofEnd : last.hasMore ? [MORE] : [];
-    records.push(...recordsOfGroup(room, rows, call, headers));
+    const proof = call?.proof === undefined ? [] : [textHeader(PROOF_HEADER, call.proof)];
+    records.push(...recordsOfGroup(room, rows, call, [...proof, ...headers]));
   }
   return records;
 }

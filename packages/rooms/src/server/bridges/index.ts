@@ -7,6 +7,7 @@ export type {
   GuardedOutsideCall,
   OrphanCheck,
   RowChange,
+  ShownValue,
 } from '../../mutations/outside-call.ts';
 export type {
   DatabaseCopies,

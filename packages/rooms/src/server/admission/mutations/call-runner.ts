@@ -333,7 +333,14 @@ export class CallRunner {
         whyUndone:
           write &&
           ((incarnation) =>
-            whyUndone(this.#services, this.#partition, write, this.#arrival, incarnation)),
+            whyUndone(
+              this.#services,
+              this.#partition,
+              write,
+              writer.id,
+              this.#arrival,
+              incarnation,
+            )),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
       };

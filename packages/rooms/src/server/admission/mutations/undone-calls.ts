@@ -1,17 +1,21 @@
 /**
  * A call in a database must not run on rows that a restore has taken back behind what its user had seen. Nobody knows which
  * rows its statements depend on, so any loss in its topic counts. If a loss is only possible, or is in another topic, the call
- * is *confined*: it may run, but must show nothing outside the room in which it was made.
+ * is *confined*: it may run, but must show either nothing new, or exactly what its first run has shown.
  */
-import type { Confinement } from '../../../mutations/outside-call.ts';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import type { Confinement, ShownValue } from '../../../mutations/outside-call.ts';
 import { splitName } from '../../../queries/tables.ts';
+import type { OutsideChange } from '../outside-change.ts';
+import { proofOfShown } from '../shown-proofs.ts';
+import { validateChange } from '../validate-change.ts';
 import { isDuring, noteOf } from '../../log/database-losses.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
 import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import type { Services } from '../../services.ts';
-import { shownBy } from '../seen-basis.ts';
+import { hasProof, shownBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
 
 export const UNDONE: Refused = {
@@ -26,13 +30,35 @@ export interface Arrival {
   readonly proofCount: number;
 }
 
-/** A view may hide a row by a change that is lost. Only for its own topic does a call tell what its tab had shown. */
-function confinementOf({ app }: Services, write: SentWrite): Confinement {
-  const viewed = [...(app.rulesOf(write.room)?.view?.keys() ?? [])].map((it) => splitName(it)[0]);
-  return {
-    allows: ({ room, topic }) =>
-      room === write.room && (topic === write.topic || !viewed.includes(topic)),
-  };
+/** A page that forges a proof gains no more than by `resend()`. */
+async function whyExceeded(
+  services: Services,
+  write: SentWrite,
+  writer: string,
+  values: readonly ShownValue[],
+): Promise<string | undefined> {
+  if (values.length === 0) return undefined;
+  const { room, topic, sequence } = write;
+  const outside = values.find((it) => it.room !== room || it.topic !== topic);
+  if (outside)
+    return `it would put a value into the topic ${outside.topic} of the room ${outside.room}`;
+  if (!hasProof(write))
+    return 'it would show a value, and no first run is known to have shown that';
+  const viewed = [...(services.app.rulesOf(room)?.view?.keys() ?? [])];
+  if (viewed.some((it) => splitName(it)[0] === topic))
+    return 'a view may now show its values to more readers than at first';
+  const changes: OutsideChange[] = [];
+  for (const { key, value, version, isOfTable } of values) {
+    const change = await validateChange(services, room, topic, {
+      ...{ position: 0, transaction: '', author: null, hasMore: false },
+      ...{ key, value: utf8Encode(value), version, isOfTable },
+    });
+    if (typeof change === 'string') return 'one of its values does not fit the topic';
+    changes.push(change);
+  }
+  return proofOfShown(services, { room, topic, writer, sequence }, changes) === write.origin
+    ? undefined
+    : 'it would show other values than its first run';
 }
 
 /** `incarnation` is that of the database in which the call is about to run. Rejects if the call has to wait. */
@@ -40,10 +66,12 @@ export async function whyUndone(
   services: Services,
   partition: FollowedPartition,
   write: SentWrite,
+  writer: string,
   { atMs, proofCount }: Arrival,
   incarnation: string,
 ): Promise<Refused | Confinement | undefined> {
-  const { boundMs, offset, hasView } = shownBy(write);
+  // The proof of an accepted call has replaced what its tab had shown.
+  const { boundMs = write.acceptedMs, offset, hasView } = shownBy(write);
   const note = await noteOf(services.logs, incarnation);
   // An accepted call gets here only if the database has lost it.
   let isConfined = write.acceptedMs !== undefined;
@@ -65,5 +93,7 @@ export async function whyUndone(
       return UNDONE;
     isConfined ||= !hasRunSince && (await restoredMsOf(partition)) > boundMs;
   }
-  return isConfined ? confinementOf(services, write) : undefined;
+  return isConfined
+    ? { whyExceeded: (values) => whyExceeded(services, write, writer, values) }
+    : undefined;
 }

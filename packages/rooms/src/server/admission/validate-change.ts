@@ -3,14 +3,14 @@ import { versionOf, withVersion } from '@odradek/client/versions';
 import { isEventTable, tableOfRecord } from '../../app/tables.ts';
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { problemOfKey, problemOfRoom } from '../../records/keys.ts';
-import { warnOfDroppedColumns } from '../admission/dropped-fields-warning.ts';
-import { validate, type Origin, type Validated } from '../admission/gate.ts';
-import { isJson } from '../admission/validate-form.ts';
-import { WRITERS } from '../admission/writers.ts';
+import { warnOfDroppedColumns } from './dropped-fields-warning.ts';
+import { validate, type Origin, type Validated } from './gate.ts';
+import { isJson } from './validate-form.ts';
+import { WRITERS } from './writers.ts';
 import type { Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { andThen, type MaybePromise } from '../waiting.ts';
-import type { OutsideChange } from './api.ts';
+import type { OutsideChange } from './outside-change.ts';
 import { longNumbersIn, withQuoted, type LongNumber } from './long-numbers.ts';
 
 /** So many numbers of a value are tried one by one, if its schema does not take all as strings. */
