@@ -8,11 +8,13 @@ import { storedData, type StoredFiles } from './stored-data.ts';
 
 const SETTLING_MS = 15_000;
 
-async function startPending(hasView: boolean) {
+async function earlierClient(): Promise<EarlierClient> {
   const files = await storedData<StoredFiles>('rooms-client-2050c415');
-  const earlier = (await import(
-    `data:text/javascript;base64,${files['client.mjs']}`
-  )) as EarlierClient;
+  return import(`data:text/javascript;base64,${files['client.mjs']}`);
+}
+
+async function startPending(hasView: boolean) {
+  const earlier = await earlierClient();
   const started = await start(hasView, earlier);
   const { world, page, room, database, refused, comeBack } = started;
   const put = (n: number) =>
@@ -76,5 +78,23 @@ describe.each([false, true])('a pending call of an earlier page (view: %s)', (ha
     await lose();
     await mend();
     expect(await outcome()).toBe('run');
+  });
+});
+
+it('an earlier page repeats a lost call with the proof of what that has shown', async () => {
+  const { world, page, room, confined, commit, comeBack } = await start(
+    false,
+    await earlierClient(),
+  );
+  await commit('kept');
+  const restoreLog = await backUp(world);
+  const sequence = await commit('lost', undefined, () => room.mutate(add, 'lost'), true);
+  page.setOffline(true);
+  await restoreLog();
+  await comeBack();
+  await world.until(() => confined.length > 0);
+  expect(page.sent.findLast(({ type }) => type === 'write')).toMatchObject({
+    sequence,
+    origin: expect.stringMatching(/^[\da-f]{24}$/),
   });
 });

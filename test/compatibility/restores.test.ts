@@ -1,10 +1,12 @@
 /** Opens the notes of a restarted database and of a state topic that has gone back (restores/make.mjs). */
+import type { Confinement } from '@odradek/rooms/bridges';
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
 import { open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { until } from '../support/until.ts';
 import { appOf, finish } from './restores/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
@@ -54,3 +56,23 @@ it.each(['61bfb001', 'f5c7c2da'])(
     await expect.poll(() => called[0]).toBe('b');
   },
 );
+
+it('a lost call of 99fb8bde may show only the value that its proof is of', async () => {
+  const data = await storedData<Record<'server' | 'device', StoredFiles>>('shown-proof-99fb8bde');
+  await using server = await temporaryFolder();
+  await using device = await temporaryFolder();
+  await unpack(data.server, server.path);
+  await unpack(data.device, device.path);
+  const confinements: Confinement[] = [];
+  const app = appOf({ incarnation: 'first', onConfined: (it) => void confinements.push(it) });
+  await using broker = await startBroker({ app, port: 0, dataDir: server.path });
+  await using site = await siteOf(broker);
+  const url = `ws://127.0.0.1:${site.port}/bus`;
+  const storage = fileStorage(device.path);
+  await using _rooms = await open({ name: 'tasks', user: 'ann', url, storage });
+  await until(() => confinements.length > 0);
+  const row = { room: 'team', topic: 'tasks', key: 'a', version: 1, isOfTable: true };
+  const judge = (value: string) => confinements[0]!.whyExceeded([{ ...row, value }]);
+  expect(await judge('"done"')).toBeUndefined();
+  expect(await judge('"secret"')).toContain('other values');
+});
