@@ -253,23 +253,6 @@ it('ends the pause when the hiding call turns out to be that of a preview', asyn
   expect(written).toEqual([SHOWN, { ...SHOWN, price: 2 }]);
 });
 
-it.each(['a field', 'an audience'])(
-  'never shows %s that a preview has added, however late its bridge starts',
-  async (what) => {
-    const { pool, written, newServer, migrate, hasStored, skip } = await start();
-    await postgres(pool).install();
-    await migrate(NARROW);
-    const production = await newServer();
-    await production.startBridge();
-    const preview = await newServer(true);
-    await preview.call(what === 'a field' ? WIDE : { ...WIDE, name: 'debug', key: '-id' });
-    await production.judge();
-    skip(HOUR_MS);
-    await production.caughtUp();
-    expect([written, await hasStored(WIDE)]).toEqual([[HIDDEN], false]);
-  },
-);
-
 it('keeps hidden what a migration has hidden, until a server makes the earlier call again', async () => {
   const { warnings, written, running, migrate, setPrice, skip } = await start();
   const old = [await running(WIDE), await running(WIDE)];

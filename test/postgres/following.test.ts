@@ -576,6 +576,21 @@ it('shows nothing of the options and audiences of a preview, which waits for pro
   expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
 });
 
+it('brings back the audience that an older log has removed when that stops', async () => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const ofLater = elsewhere();
+  await ofLater.syncTable('orders', ALL);
+  const older = await serve();
+  const later = await serve(undefined, ofLater);
+  await ofLater.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" });
+  await later.bridge.caughtUp().catch(() => {});
+  expect(await older.rows('team/2')).toEqual({});
+  await expect(later.bridge.caughtUp()).rejects.toThrow('a database of its own');
+  await older.bridge.stop();
+  expect(await later.rows('team/2')).toEqual(OPEN);
+});
+
 it('takes the options of a later server of the same log, and the audience of a migration', async () => {
   const { pool, db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', WITH_PRICE);
@@ -684,8 +699,9 @@ const PRICED = { 1: 'open100', 2: 'open100', 3: 'open100' };
 const AS_OF_EARLIER_RELEASE =
   "update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'";
 const ROW = 'to_jsonb(orders.*)';
-const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status, 'by', technician)" };
+const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status || technician)" };
 const ONLY_OPEN = [1, 2, 3].map(() => ({ status: 'open' }));
+const OF_TOM = { 1: 'opentom', 2: 'opentom', 3: 'opentom' };
 
 it('shows nothing of a preview in a topic that only a migration has set up', async () => {
   const { pool, db, elsewhere, serve } = await start();
@@ -704,7 +720,7 @@ it('shows nothing of a preview in a topic that only a migration has set up', asy
   expect(production.logged.join()).toContain('has put them back');
 });
 
-it('follows a migration and a script that hides, and lets no preview undo them', async () => {
+it('follows a migration and a script, and lets no preview undo them', async () => {
   const { pool, db, elsewhere, serve, printedByExit } = await start();
   const ofPreview = elsewhere();
   await ofPreview.syncTable('orders', WITH_PRICE);
@@ -720,18 +736,20 @@ it('follows a migration and a script that hides, and lets no preview undo them',
 
   const script = elsewhere();
   // It could be the earlier version of the app, with a bridge that starts late.
-  for (const options of [WITH_TECHNICIAN, { ...ALL, value: ROW }]) {
+  for (const options of [WITH_PRICE, { ...WITH_PRICE, key: 'id::text' }, { ...ALL, value: ROW }]) {
     await script.syncTable('orders', options);
     expect(printedByExit()).toMatch(
       /syncTable for public.orders in orders does not hold.*migration/,
     );
-    await production.skipWaits();
+    // The first two replace the expression of the status, and may so hide something.
+    if (options.value !== ROW) await production.pausedRows();
+    else await production.skipWaits();
     const rows = await production.broker.room('team/1').read(orders);
     expect(rows.map(({ value }) => value)).toEqual(ONLY_OPEN);
   }
-  await script.syncTable('orders', WITH_PRICE);
-  expect(printedByExit()).toMatch(/does not hold.*the topic pauses/);
-  expect(await production.pausedRows()).toEqual(ONLY_OPEN);
+  await script.syncTable('orders', WITH_TECHNICIAN);
+  await production.skipWaits();
+  expect(await production.rows()).toEqual(OF_TOM);
   await script.unsyncTable('orders', ALL);
   await production.skipWaits();
   expect(await production.rows()).toEqual({});
@@ -747,10 +765,11 @@ it('takes back what had counted as a script when a preview claims it', async () 
   const { rows, skipWaits } = await serve();
   const all = async () => [await rows(), await rows('team/2'), await rows('team/3')];
   const ofPreview = elsewhere();
+  await ofPreview.syncTable('orders', WITH_PRICE);
   await ofPreview.syncTable('orders', { ...ALL, name: 'debug', room: "'team/2'" });
   await ofPreview.unsyncTable('orders', { topic: orders, name: 'ended' });
   await skipWaits();
-  expect(await all()).toEqual([OPEN, {}, {}]);
+  expect(await all()).toEqual([PRICED, OPEN, {}]);
   await serve(undefined, ofPreview).catch(() => {});
   expect(await all()).toEqual([OPEN, {}, OPEN]);
 });
@@ -778,8 +797,8 @@ it('follows no script that shows more while a bridge of another log makes no cla
     ${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`);
   await skipWaits();
   expect(await rows()).toEqual(OPEN);
-  await pool.query(`update odradek.cursors set holder = null where log = 'of 0.3.0';
-    ${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`);
+  await pool.query("update odradek.cursors set holder = null where log = 'of 0.3.0'");
+  await script.syncTable('orders', WITH_PRICE);
   await skipWaits();
   expect([await rows(), printedByExit()]).toEqual([PRICED, '']);
 });
@@ -799,33 +818,28 @@ it('lets a migration of 0.3.0 show more, but no other program of that release', 
   expect(await rows()).toEqual(PRICED);
 });
 
-it('follows no script in an audience that the server has declared, or in a new one', async () => {
+it('follows a script in all but the audiences that the server has declared', async () => {
   const { db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', ALL);
-  const { rows, pausedRows } = await serve();
+  const { rows, skipWaits, pausedRows } = await serve();
   const script = elsewhere();
   await script.syncTable('orders', ALL);
   expect(printedByExit()).toBe('');
-  await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
-  expect(printedByExit()).toContain('cannot be told from a preview');
-  expect([await rows(), await rows('team/2')]).toEqual([OPEN, {}]);
   await script.unsyncTable('orders', ALL);
   expect(printedByExit()).toMatch(/unsyncTable for public.orders.*deploy that call/);
   await script.syncTable('orders', WITH_PRICE);
   expect(printedByExit()).toContain('the servers have made another call');
+  await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
+  expect(printedByExit()).toBe('');
   expect(await pausedRows()).toEqual(ONLY_OPEN);
-});
-
-it('keeps the rows when a script names a renamed table, until a migration does', async () => {
-  const { pool, db, elsewhere, serve } = await start();
-  await db.install();
-  await pool.query(await db.sql.syncTable('orders', ALL));
-  const { rows, pausedRows } = await serve();
-  await pool.query('alter table orders rename to jobs');
-  await elsewhere().syncTable('jobs', WITH_PRICE);
-  expect(await pausedRows()).toEqual(ONLY_OPEN);
-  await pool.query(await db.sql.syncTable('jobs', WITH_PRICE));
-  expect(await rows()).toEqual(PRICED);
+  await script.syncTable('orders', ALL);
+  await until(() =>
+    skipWaits().then(
+      () => true,
+      () => false,
+    ),
+  );
+  expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
 });
 
 it("resolves a script's call that it cannot foresee, and says so", async () => {

@@ -1,4 +1,4 @@
-/** DDL and deploys, by the topic that they concern. Only one that changes options applies the result of `db.sql.syncTable`. */
+/** DDL and deploys, by the topic that they concern. Only one that changes options calls `syncTable`. */
 import type pg from 'pg';
 import type { SeededRandom } from '../../../packages/simulator/src/seeded-random.ts';
 import { TEAMS } from './app.ts';
@@ -22,12 +22,16 @@ export const migrationsOf = (parts: Parts): Steps[] => [
   ofLabels(parts),
 ];
 
+/** `syncTable` refuses new options while an expression fails on a row. */
+const MEND_ISSUES = 'update issues set n = 9 where n = 0';
+
 const ofIssues = ({ pool, random, layout, statements, writers }: Parts): Steps => ({
   async 'rename a column of an expression'() {
     const title = `title${statements.newId()}`;
     await writers.alone(`alter table issues rename ${layout.title} to ${title}`);
     layout.title = title;
     await writers.work(20);
+    await writers.alone(MEND_ISSUES);
     await deploy(pool, layout, 'issues');
   },
   'drop and add a column of an expression': () =>
@@ -45,6 +49,7 @@ const ofIssues = ({ pool, random, layout, statements, writers }: Parts): Steps =
       `truncate projects cascade; insert into projects select id, id % ${TEAMS} from generate_series(0, 5) as id`,
     ),
   async 'make other issues private'() {
+    await writers.alone(MEND_ISSUES);
     layout.secret = (layout.secret % 4) + 1;
     return deploy(pool, layout, 'issues');
   },

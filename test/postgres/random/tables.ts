@@ -1,5 +1,5 @@
 /** The app's tables and triggers, how they are followed, and what the rooms must then have. */
-import { postgres, type TableOptions } from '@odradek/postgres';
+import { postgres } from '@odradek/postgres';
 import type pg from 'pg';
 import { TEAMS, UNLUCKY, topics } from './app.ts';
 
@@ -71,27 +71,24 @@ export class Layout {
   hasOwners = true;
 }
 
-/** The bridges have other pools. So only the first deploy, which precedes them, can do without a migration. */
 export async function deploy(
   pool: pg.Pool,
   layout: Layout,
   table?: keyof typeof topics,
 ): Promise<void> {
   const db = postgres(pool);
-  const sync = async (name: string, options: TableOptions): Promise<unknown> =>
-    table ? pool.query(await db.sql.syncTable(name, options)) : db.syncTable(name, options);
   const room = "'team/' || team";
   const steps = {
-    accounts: () => sync('accounts', { topic: topics.accounts, room }),
-    labels: () => sync('labels', { topic: topics.labels, room, key: 'slug' }),
+    accounts: () => db.syncTable('accounts', { topic: topics.accounts, room }),
+    labels: () => db.syncTable('labels', { topic: topics.labels, room, key: 'slug' }),
     cards: () =>
-      sync('cards', {
+      db.syncTable('cards', {
         topic: topics.cards,
         room: `'${layout.cardRooms}/' || team`,
         key: `'${layout.cardPrefix}' || id`,
       }),
     async issues() {
-      await sync('issues', {
+      await db.syncTable('issues', {
         topic: topics.issues,
         room: `(select 'team/' || p.team from projects p where p.id = project and n <> ${layout.secret})`,
         value: `jsonb_build_object('points', n, 'title', ${layout.title}, 'due', due, 'big', big,
@@ -99,7 +96,8 @@ export async function deploy(
       });
       const owners = { topic: topics.issues, name: 'owners' };
       const value = "jsonb_build_object('points', n)";
-      if (layout.hasOwners) await sync('issues', { ...owners, room: "'user/' || team", value });
+      if (layout.hasOwners)
+        await db.syncTable('issues', { ...owners, room: "'user/' || team", value });
       else await db.unsyncTable('issues', owners);
     },
   };

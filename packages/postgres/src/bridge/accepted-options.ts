@@ -3,7 +3,7 @@
  *
  * The log remembers the options that it has accepted, because a restore of the database takes back all that is stored there.
  * A change by a migration or a server of this log counts, and one by a later log does not. A change that no log claims counts
- * as that of a script if it only hides something. Any other could be that of a preview whose bridge has yet to start.
+ * as that of a script, unless it may bring back what the log has stopped showing (history.ts).
  */
 import type { SourceLog } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
@@ -126,9 +126,7 @@ export function whyUnclaimedFails(
   // If its bridge starts later, it makes no claim by which the change could be taken back.
   if (setAtMs === null && showsMore && !survey.migrated.includes(topic))
     return 'a program with an earlier release of Odradek has made the change, and may be a preview (upgrade that program)';
-  const reason = whyHidden(shown, wanted, shapes);
-  if (reason !== undefined || setAtMs === null || !showsMore) return reason;
-  return 'the options may show more, and a program without a bridge cannot be told from a preview that is starting';
+  return whyHidden(shown, wanted, shapes);
 }
 
 /** A log publishes what it accepts before it remembers it. So the database has an earlier revision only after a restore. */

@@ -4,7 +4,7 @@
  *
  * Each read of rows also returns the options of its snapshot. Where they differ, the topic is *disputed*, and its rows are not
  * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation. If nobody has
- * claimed the change, and the wanted options may show what it hides, the bridge does neither. Time alone never shows more.
+ * claimed the change, and the wanted options may show what it hides, the bridge does neither, however long that lasts.
  *
  * So that two apps do not take turns for ever, each log publishes what it wants (claims.ts). Among the servers of one log
  * the latest declaration holds, as a deploy needs it, while a server wants it (roll-call.ts). Among logs the senior one wins.
@@ -72,12 +72,17 @@ interface Refusal extends Judgement {
 const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
   stored.filter((it) => it.topic === topic);
 
+const textOfStored = (survey: Survey, topic: string): string =>
+  storedOf(survey, topic).map(textOf).sort().join();
+
 export class OptionsGuard {
   readonly rollCall: RollCall;
   readonly #declarations: Declarations;
   readonly #logger: Logger;
   readonly #putBacks: PutBacks;
   readonly #disputes = new Map<string, Dispute>();
+  /** The stored options of the disputed topics that a senior log has wanted. If that has removed an audience, nothing else shows who it was. */
+  readonly #ofSeniors = new Map<string, string>();
   /** What this bridge has last read of the log's memory, by topic. */
   readonly #memories = new Map<string, Memory>();
   /** The log of that memory. Each registration has another, perhaps for another database. */
@@ -158,7 +163,10 @@ export class OptionsGuard {
     }
     const takenBack = this.#takenBack(survey, topics, claims.sinceMs);
     const open = topics.filter((topic) => takenBack.has(topic) || !this.#isSettled(survey, topic));
-    for (const topic of topics) if (!open.includes(topic)) this.#disputes.delete(topic);
+    for (const topic of topics.filter((it) => !open.includes(it))) {
+      this.#disputes.delete(topic);
+      this.#ofSeniors.delete(topic);
+    }
     if (await this.#learnsOfLater(cursors.log, survey, open)) return false;
     if (takenBack.size > 0) {
       // The next pass finds other options in the database than in the memory, and refuses them.
@@ -242,6 +250,7 @@ export class OptionsGuard {
     );
     if (seniors.length === 0) return false;
     const isClaimed = seniors.some((other) => wants(other, topic, survey));
+    if (isClaimed) this.#ofSeniors.set(topic, textOfStored(survey, topic));
     if (
       isClaimed ||
       this.problemOf(topic) === IS_CLAIMED ||
@@ -259,7 +268,8 @@ export class OptionsGuard {
     deviations: readonly Deviation[],
   ): boolean {
     const audiences = deviations.filter((it) => mayReveal(it, survey)).map(keyOf);
-    if (audiences.length === 0) return false;
+    if (audiences.length === 0 || this.#ofSeniors.get(topic) === textOfStored(survey, topic))
+      return false;
     const isOverdue =
       this.problemOf(topic) === AWAITS_CLAIM ||
       this.#wait(port.clock, survey, topic) >= UNCLAIMED_MS;
@@ -270,7 +280,7 @@ export class OptionsGuard {
   /** Returns for how long the dispute has waited for another log, with the options that the database has now. */
   #wait(clock: Clock, survey: Survey, topic: string): number {
     const nowMs = clock.monotonicMs();
-    const options = storedOf(survey, topic).map(textOf).sort().join();
+    const options = textOfStored(survey, topic);
     const earlier = this.#disputes.get(topic)?.wait;
     const wait = earlier?.options === options ? earlier : { options, sinceMs: nowMs };
     this.#disputes.set(topic, { wait });
