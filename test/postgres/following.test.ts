@@ -94,8 +94,12 @@ async function start() {
         onTestFinished(() => clearInterval(timer));
         const hasCaughtUp = () =>
           Promise.race([site.bridge.caughtUp().then(() => true), sleep(150, false)]);
-        await until(hasCaughtUp);
-        clearInterval(timer);
+        await until(hasCaughtUp).finally(() => clearInterval(timer));
+      },
+      /** Resolves with the rows that stay when the bridge has waited in vain for a claim. */
+      async pausedRows(): Promise<unknown[]> {
+        await expect(site.skipWaits()).rejects.toThrow('the topic pauses');
+        return (await broker.room('team/1').read(orders)).map(({ value }) => value);
       },
       async rows(room = 'team/1'): Promise<Record<string, unknown>> {
         await site.bridge.caughtUp();
@@ -572,6 +576,21 @@ it('shows nothing of the options and audiences of a preview, which waits for pro
   expect(await production.rows()).toEqual({ ...OPEN, 1: 'done' });
 });
 
+it('brings back the audience that an older log has removed when that stops', async () => {
+  const { db, elsewhere, serve } = await start();
+  await db.syncTable('orders', ALL);
+  const ofLater = elsewhere();
+  await ofLater.syncTable('orders', ALL);
+  const older = await serve();
+  const later = await serve(undefined, ofLater);
+  await ofLater.syncTable('orders', { ...ALL, name: 'more', room: "'team/2'" });
+  await later.bridge.caughtUp().catch(() => {});
+  expect(await older.rows('team/2')).toEqual({});
+  await expect(later.bridge.caughtUp()).rejects.toThrow('a database of its own');
+  await older.bridge.stop();
+  expect(await later.rows('team/2')).toEqual(OPEN);
+});
+
 it('takes the options of a later server of the same log, and the audience of a migration', async () => {
   const { pool, db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', WITH_PRICE);
@@ -681,6 +700,7 @@ const AS_OF_EARLIER_RELEASE =
   "update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'";
 const ROW = 'to_jsonb(orders.*)';
 const WITH_TECHNICIAN = { ...ALL, value: "jsonb_build_object('status', status || technician)" };
+const ONLY_OPEN = [1, 2, 3].map(() => ({ status: 'open' }));
 const OF_TOM = { 1: 'opentom', 2: 'opentom', 3: 'opentom' };
 
 it('shows nothing of a preview in a topic that only a migration has set up', async () => {
@@ -721,11 +741,11 @@ it('follows a migration and a script, and lets no preview undo them', async () =
     expect(printedByExit()).toMatch(
       /syncTable for public.orders in orders does not hold.*migration/,
     );
-    await production.skipWaits();
-    expect(await production.rows()).toEqual(OPEN);
-    expect(await production.broker.room('team/1').get(orders, '1')).not.toHaveProperty(
-      'value.price',
-    );
+    // The first two replace the expression of the status, and may so hide something.
+    if (options.value !== ROW) await production.pausedRows();
+    else await production.skipWaits();
+    const rows = await production.broker.room('team/1').read(orders);
+    expect(rows.map(({ value }) => value)).toEqual(ONLY_OPEN);
   }
   await script.syncTable('orders', WITH_TECHNICIAN);
   await production.skipWaits();
@@ -763,7 +783,7 @@ it('follows no script that shows more while a bridge of another log makes no cla
   await pool.query(`insert into odradek.cursors (log, topic, position, holder)
     select 'of 0.3.0', unnest('{"",orders}'::text[]), 0, 'its bridge'`);
   const script = elsewhere();
-  await script.syncTable('orders', WITH_PRICE);
+  await script.syncTable('orders', { ...WITH_PRICE, name: 'debug' });
   expect(printedByExit()).toContain('stop that bridge');
   await skipWaits();
   skip(3_600_000);
@@ -801,7 +821,7 @@ it('lets a migration of 0.3.0 show more, but no other program of that release', 
 it('follows a script in all but the audiences that the server has declared', async () => {
   const { db, elsewhere, serve, printedByExit } = await start();
   await db.syncTable('orders', ALL);
-  const { rows, skipWaits } = await serve();
+  const { rows, skipWaits, pausedRows } = await serve();
   const script = elsewhere();
   await script.syncTable('orders', ALL);
   expect(printedByExit()).toBe('');
@@ -811,7 +831,14 @@ it('follows a script in all but the audiences that the server has declared', asy
   expect(printedByExit()).toContain('the servers have made another call');
   await script.syncTable('orders', { ...WITH_PRICE, name: 'more', room: "'team/2'" });
   expect(printedByExit()).toBe('');
-  await skipWaits();
+  expect(await pausedRows()).toEqual(ONLY_OPEN);
+  await script.syncTable('orders', ALL);
+  await until(() =>
+    skipWaits().then(
+      () => true,
+      () => false,
+    ),
+  );
   expect([await rows(), await rows('team/2')]).toEqual([OPEN, PRICED]);
 });
 

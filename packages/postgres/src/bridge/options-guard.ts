@@ -3,7 +3,8 @@
  * those that the log has accepted (accepted-options.ts).
  *
  * Each read of rows also returns the options of its snapshot. Where they differ, the topic is *disputed*, and its rows are not
- * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation.
+ * written. The bridge then accepts the change, or stores the wanted options again. Either starts a reconciliation. If nobody has
+ * claimed the change, and the wanted options may show what it hides, the bridge does neither, however long that lasts.
  *
  * So that two apps do not take turns for ever, each log publishes what it wants (claims.ts). Among the servers of one log
  * the latest declaration holds, as a deploy needs it, while a server wants it (roll-call.ts). Among logs the senior one wins.
@@ -14,7 +15,7 @@ import type { Queryable } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
 import type { AudienceKey } from '../tables/audience.ts';
 import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
-import { textOf, withDeclared } from '../tables/declarations.ts';
+import { keyOf, textOf, withDeclared } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
@@ -25,14 +26,16 @@ import { readMemory, writeMemory, type Case, type Memory } from './accepted-opti
 import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
 import { withHidingMigrations } from './hiding-migrations.ts';
-import { PutBacks, deviationsOf, type Deviation } from './put-backs.ts';
-import { RollCall } from './roll-call.ts';
+import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
+import { RollCall, type Unwanted } from './roll-call.ts';
 
 const RETRY_MS = 30_000;
 /** A senior log has judged a change after this time. */
 const SENIOR_MS = 3 * UNCLAIMED_MS;
 const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
+const AWAITS_CLAIM =
+  'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -44,6 +47,8 @@ interface Dispute {
   /** Why it cannot be ended now. */
   readonly problem?: string;
   readonly retryMs?: number;
+  /** The audiences that the problem is about. The database may no longer have them. */
+  readonly audiences?: readonly AudienceKey[];
   /** Set while it waits for another log to claim or to judge a change. `options` is a text of all that the database had then. */
   readonly wait?: { readonly options: string; readonly sinceMs: number };
 }
@@ -67,12 +72,17 @@ interface Refusal extends Judgement {
 const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
   stored.filter((it) => it.topic === topic);
 
+const textOfStored = (survey: Survey, topic: string): string =>
+  storedOf(survey, topic).map(textOf).sort().join();
+
 export class OptionsGuard {
   readonly rollCall: RollCall;
   readonly #declarations: Declarations;
   readonly #logger: Logger;
   readonly #putBacks: PutBacks;
   readonly #disputes = new Map<string, Dispute>();
+  /** The stored options of the disputed topics that a senior log has wanted. If that has removed an audience, nothing else shows who it was. */
+  readonly #ofSeniors = new Map<string, string>();
   /** What this bridge has last read of the log's memory, by topic. */
   readonly #memories = new Map<string, Memory>();
   /** The log of that memory. Each registration has another, perhaps for another database. */
@@ -100,6 +110,11 @@ export class OptionsGuard {
   /** Whether `settle` has yet to look at a dispute. */
   get hasNewDisputes(): boolean {
     return [...this.#disputes.values()].some(({ problem, wait }) => !problem && !wait);
+  }
+
+  get unwanted(): Unwanted[] {
+    const awaited = [...this.#disputes.values()].flatMap(({ audiences = [] }) => audiences);
+    return [...awaited.map((it) => ({ ...it, problem: AWAITS_CLAIM })), ...this.rollCall.unwanted];
   }
 
   isDisputed(topic: string): boolean {
@@ -148,7 +163,10 @@ export class OptionsGuard {
     }
     const takenBack = this.#takenBack(survey, topics, claims.sinceMs);
     const open = topics.filter((topic) => takenBack.has(topic) || !this.#isSettled(survey, topic));
-    for (const topic of topics) if (!open.includes(topic)) this.#disputes.delete(topic);
+    for (const topic of topics.filter((it) => !open.includes(it))) {
+      this.#disputes.delete(topic);
+      this.#ofSeniors.delete(topic);
+    }
     if (await this.#learnsOfLater(cursors.log, survey, open)) return false;
     if (takenBack.size > 0) {
       // The next pass finds other options in the database than in the memory, and refuses them.
@@ -232,6 +250,7 @@ export class OptionsGuard {
     );
     if (seniors.length === 0) return false;
     const isClaimed = seniors.some((other) => wants(other, topic, survey));
+    if (isClaimed) this.#ofSeniors.set(topic, textOfStored(survey, topic));
     if (
       isClaimed ||
       this.problemOf(topic) === IS_CLAIMED ||
@@ -241,25 +260,27 @@ export class OptionsGuard {
     return true;
   }
 
-  /** A server that has made its call a moment ago claims it as soon as its bridge starts. */
+  /** A server claims its call as soon as its bridge starts, which may take any time. */
   #waitsForDeploy(
     { port }: OwnCursors,
     survey: Survey,
     topic: string,
     deviations: readonly Deviation[],
   ): boolean {
-    // A put-back that has failed has had its wait.
-    if (this.#disputes.get(topic)?.retryMs !== undefined) return false;
-    return (
-      this.#putBacks.mayReveal(deviations, survey) &&
-      this.#wait(port.clock, survey, topic) < UNCLAIMED_MS
-    );
+    const audiences = deviations.filter((it) => mayReveal(it, survey)).map(keyOf);
+    if (audiences.length === 0 || this.#ofSeniors.get(topic) === textOfStored(survey, topic))
+      return false;
+    const isOverdue =
+      this.problemOf(topic) === AWAITS_CLAIM ||
+      this.#wait(port.clock, survey, topic) >= UNCLAIMED_MS;
+    if (isOverdue) this.#report(topic, { problem: AWAITS_CLAIM, audiences });
+    return true;
   }
 
   /** Returns for how long the dispute has waited for another log, with the options that the database has now. */
   #wait(clock: Clock, survey: Survey, topic: string): number {
     const nowMs = clock.monotonicMs();
-    const options = storedOf(survey, topic).map(textOf).sort().join();
+    const options = textOfStored(survey, topic);
     const earlier = this.#disputes.get(topic)?.wait;
     const wait = earlier?.options === options ? earlier : { options, sinceMs: nowMs };
     this.#disputes.set(topic, { wait });
@@ -300,8 +321,9 @@ export class OptionsGuard {
       const shown = typeof verdict === 'object' ? earlier : one;
       if (shown) kept.push(shown);
     }
+    const counting = withDeclared(kept, declaration);
     for (const one of memory.definitions.filter((each) => !isAmong([...named, ...stored], each))) {
-      const verdict = judgeRemoval(it, one, stored);
+      const verdict = judgeRemoval(it, one, stored, counting);
       if (verdict === 'unclaimed') unclaimed.push({ ...one, setAtMs: null });
       if (typeof verdict !== 'object') continue;
       reasons.push(verdict.refused);
@@ -358,12 +380,15 @@ export class OptionsGuard {
     if (nowMs < (this.#disputes.get(topic)?.retryMs ?? -Infinity)) return false;
     const declarations = this.#declarations;
     const declaration = declarations.get(topic);
-    const judged = [...wanted, ...storedOf(survey, topic)];
+    const surveyed = storedOf(survey, topic);
+    const judged = [...wanted, ...surveyed];
+    const staying = surveyed.filter((it) => isAmong(wanted, it));
     // A later server may have published its call since the survey, and may be writing rows by it.
     const isCurrent = async (present: readonly Definition[], within: Queryable): Promise<boolean> =>
       (await lockDeclaration(within, cursors, topic))?.atMs === claim?.atMs &&
       !declarations.isChanging &&
       declarations.get(topic) === declaration &&
+      staying.every((it) => isAmong(present, it)) &&
       present.every((one) => judged.some((it) => showsSame(it, one)));
     try {
       const reason = [...new Set(reasons)].join('; ') || 'a server has declared the audience';
