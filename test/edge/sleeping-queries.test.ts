@@ -227,3 +227,17 @@ it.each(['erased author', 'deleted room'])(
     await expectSleep();
   },
 );
+
+it('notes how far it has read before it sleeps, so that a waking that only reads writes nothing', async () => {
+  const object = await VirtualObject.start({ app: new Desk().app(), sleepAfterMs: 2000 });
+  const room = () => object.server.rooms.room(ROOM);
+  for (const key of ['a', 'b']) {
+    await object.result(room().publish(TABLES.tickets, { key, value: { n: 1, owner: 'ann' } }));
+    await object.until(() => object.timers.size === 0, 5000);
+    const { writtenRows } = object;
+    await object.wait(60_000);
+    await object.result(room().read(TABLES.tickets));
+    await object.until(() => object.timers.size === 0, 5000);
+    expect(object.writtenRows).toBe(writtenRows);
+  }
+});

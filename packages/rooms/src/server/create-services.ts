@@ -91,6 +91,7 @@ export function createServices(
     counters,
     isShared: isSharing,
     needsLandmarks: (name) => needsLandmarks(app, name),
+    hasView: (name) => hasView(app, name),
     tablesOf: (name) =>
       (app.topics.has(name) ? [app.topics.get(name)!, ...tablesOf(app, name)] : []).map(
         (table) => ({ ...table, isViewed: viewed.has(table.name) }),
@@ -142,11 +143,13 @@ export function createServices(
   return { services, channel, shares };
 }
 
+const hasView = ({ viewed = {} }: App, topic: string): boolean =>
+  Object.values(viewed).some((all) => all.some((it) => splitName(it)[0] === topic));
+
 function needsLandmarks(app: App, topic: string): boolean {
   // An app that an earlier version of this package has defined does not say what pages may write.
-  const { topics, writtenTopics = topics, mutatedTopics, viewed = {} } = app;
-  const hasView = Object.values(viewed).some((all) => all.some((it) => splitName(it)[0] === topic));
-  return writtenTopics.has(topic) || !!mutatedTopics?.has(topic) || hasView;
+  const { topics, writtenTopics = topics, mutatedTopics } = app;
+  return writtenTopics.has(topic) || !!mutatedTopics?.has(topic) || hasView(app, topic);
 }
 
 function othersOf(

@@ -31,7 +31,7 @@ import type { RareWarnings } from './rare-warnings.ts';
 import type { Services } from './services.ts';
 import { Streams } from './streams/streams.ts';
 import { suspensionOf } from './suspension.ts';
-import { retryPauseMs, type Changes } from './waiting.ts';
+import { inTime, retryPauseMs, type Changes } from './waiting.ts';
 import { lookupsOf } from './operators/lookups.ts';
 import { serverCodeOf } from './server-code/server-code.ts';
 
@@ -40,6 +40,8 @@ const START_RETRY_MS_MAX = 1000;
 const FAILURES_BEFORE_WARNING = 8;
 /** How long a server that stops tries to tell the others that its members are gone. */
 const FAREWELL_MS = 500;
+/** How long it tries to note how far it has read. */
+const LAST_NOTE_MS = 2000;
 
 export function startRoomServer(given: RoomServerOptions): RoomServer {
   const labelled = labelledStoreOf(given, () => serving.then(() => services));
@@ -186,9 +188,11 @@ function spaceOf(
 }
 
 async function leaveOthers(
-  { others, calls, presence }: Services,
+  { others, calls, presence, logs, clock }: Services,
   channel: ControlChannel,
 ): Promise<void> {
+  const noting = logs.noteWatches();
+  if (noting !== undefined) await inTime(clock, LAST_NOTE_MS, noting).catch(() => {});
   if (others) await others.list.leave();
   calls?.close();
   others?.rollCall.close();

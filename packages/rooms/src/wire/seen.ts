@@ -18,6 +18,8 @@ export type Seen = readonly [
   named: readonly SeenRow[],
   /** The rows that the prediction of a call has read. Null if they are unknown. */
   read: readonly SeenRow[] | null,
+  /** 1 if a server that notes its watches has given the offset (server/log/watch-notes.ts). Only such a server names a time bound. */
+  isWatched?: 0 | 1,
 ];
 
 /** So many fit into an `origin`. */

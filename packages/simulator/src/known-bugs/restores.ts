@@ -42,7 +42,9 @@ const BUGS: readonly RoomEdit[] = [
     seed: 10,
     file: `${ROOMS}/server/log/undone-states.ts`,
     find: 'if (await partition.landmarks?.isLater(offset, boundMs)) return true;',
-    replace: 'if (!PLANTED && (await partition.landmarks?.isLater(offset, boundMs))) return true;',
+    // The notes of watches would stand in for the landmarks, so it skips both.
+    replace:
+      'if (PLANTED) return hasGap && (await restoredMsOf(partition)) > boundMs; if (await partition.landmarks?.isLater(offset, boundMs)) return true;',
   },
   {
     name: 'restores.gapTakenForWrite',

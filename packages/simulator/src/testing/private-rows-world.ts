@@ -4,6 +4,7 @@ import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
 import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
 import { expect } from 'vitest';
 import { z } from 'zod';
+import type { RoomsWorldOptions } from '../rooms/rooms-world.ts';
 import { ROOM, startAttachments } from './attachment-world.ts';
 import { backUp } from './backups.ts';
 import { ClientPage } from './client-page.ts';
@@ -13,6 +14,7 @@ type Row = { title?: string; isPrivate?: boolean; of?: string };
 interface StartOptions {
   readonly client?: ClientPage['client'];
   readonly isNoted?: boolean;
+  readonly layout?: Pick<RoomsWorldOptions, 'servers' | 'sharesPartitions'> | undefined;
 }
 
 export const SECRET = 'secret';
@@ -72,9 +74,9 @@ const app = defineApp({
 });
 
 /** `client` is that of Bob's page. Without `isNoted`, the backup is restored by other means than the command. */
-export async function start({ client, isNoted = true }: StartOptions = {}) {
+export async function start({ client, isNoted = true, layout }: StartOptions = {}) {
   const settings = { 'log.cleaner.backoff.ms': '1000' };
-  const { world, run, server } = await startAttachments(app, { settings });
+  const { world, run, server } = await startAttachments(app, { settings, ...layout });
   const onServer = () => server().room(ROOM);
 
   async function open(user: string) {

@@ -67,7 +67,13 @@ export function noteSeen(
       keys.add(key);
       follow(row);
     }
-    const seen: Seen = [state.offset, boundOf(state), rowsOf(keys, follow), isKnown ? read : null];
+    const seen: Seen = [
+      state.offset,
+      boundOf(state),
+      rowsOf(keys, follow),
+      isKnown ? read : null,
+      state.boundMs ? 1 : 0,
+    ];
     return { ...write, origin: JSON.stringify(seen) };
   };
 }

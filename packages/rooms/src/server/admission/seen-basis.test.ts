@@ -14,6 +14,10 @@ it('reads what the first pages that said so have stored', () => {
   ]);
 });
 
+it('reads that a server which notes its watches has given the offset', () => {
+  expect(read('[7,1767225600000,[],null,1]')).toEqual([7, 1_767_225_600_000, [], null, 1]);
+});
+
 it.each([
   '[',
   '[]',

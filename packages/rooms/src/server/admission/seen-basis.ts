@@ -22,6 +22,11 @@ export interface Needs extends Omit<Claimed, 'boundMs'> {
   readonly keys: readonly string[] | undefined;
 }
 
+interface Shown extends Partial<Pick<Claimed, 'boundMs' | 'isWatched'>> {
+  readonly offset?: number;
+  readonly hasView?: true;
+}
+
 /** The proof of a lost write is in base64. */
 export const hasProof = ({ origin }: SentWrite): boolean =>
   typeof origin === 'string' && !origin.startsWith('[');
@@ -40,19 +45,22 @@ export function seenBy({ origin, acceptedMs }: SentWrite): Seen | undefined {
       ? undefined
       : [origin === undefined ? Number.MAX_SAFE_INTEGER : origin - 1, acceptedMs, [], null];
   try {
-    const [offset, boundMs, named, read] = JSON.parse(origin) as Seen;
+    const [offset, boundMs, named, read, watched] = JSON.parse(origin) as Seen;
     const isValid = isOffset(offset) && Number.isFinite(boundMs) && isList(named);
-    return isValid && isList(read ?? []) ? [offset, boundMs, named, read ?? null] : undefined;
+    if (!isValid || !isList(read ?? [])) return undefined;
+    const seen = [offset, boundMs, named, read ?? null] as const;
+    return watched === 1 ? [...seen, watched] : seen;
   } catch {
     return undefined;
   }
 }
 
 /** What the tab of a call had shown. Without a view, the call's `origin` has at most a time bound and an offset (wire/seen.ts). */
-export function shownBy(call: SentWrite): { boundMs?: number; offset?: number; hasView?: true } {
+export function shownBy(call: SentWrite): Shown {
   if (typeof call.origin !== 'string') return {};
   const seen = seenBy(call);
-  if (seen !== undefined) return { boundMs: seen[1], offset: seen[0], hasView: true };
+  if (seen !== undefined)
+    return { boundMs: seen[1], offset: seen[0], hasView: true, isWatched: seen[4] === 1 };
   const [, bound, offset] = /^\[(\d{1,15})(?:,(\d{1,15}))?]$/.exec(call.origin) ?? [];
   if (bound === undefined) return {};
   return { boundMs: Number(bound), ...(offset !== undefined && { offset: Number(offset) }) };
@@ -60,8 +68,8 @@ export function shownBy(call: SentWrite): { boundMs?: number; offset?: number; h
 
 export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence> {
   const { partition, write, writer, rows, keys, isGuarded } = needs;
-  const [offset, boundMs, named, read] = seen;
-  const claimed = { ...needs, boundMs };
+  const [offset, boundMs, named, read, watched] = seen;
+  const claimed = { ...needs, boundMs, isWatched: watched === 1 };
   const hashes = keys && new Set(keys.map((key) => hashOfText(key)));
   const present = new Map(rows.map((row) => [hashOfText(row.key!), row]));
   const all = [...named.filter(([hash]) => hashes?.has(hash) ?? true), ...(read ?? [])];

@@ -29,6 +29,8 @@ import { RecordRouter, type RoomListener, type RouterOptions } from './record-ro
 import { remainsOf } from './remains.ts';
 import { StoreCheck } from './store-check.ts';
 import { FULL, StoreKeeper, type KeeperOptions } from './store-keeper.ts';
+import type { WatchNotes } from './watch-notes.ts';
+import { Watcher } from './watcher.ts';
 
 const RETRY_MS_MAX = 2000;
 /** Far below the day after which a broker forgets a producer, and would accept an outdated sequence number. */
@@ -45,6 +47,7 @@ const ERASURE_ATTEMPTS_MAX = 6;
 export interface FollowOptions extends RouterOptions, KeeperOptions, FollowerOptions {
   readonly budgets?: RoomBudgets | undefined;
   readonly highTime?: HighTime | undefined;
+  readonly watchNotes?: WatchNotes | undefined;
   /** The listeners have missed records, or have seen some that the log does not have any more. */
   readonly onGap: () => void;
 }
@@ -61,6 +64,8 @@ export class FollowedPartition {
   readonly router: RecordRouter;
   /** Undefined unless the topic has rows that pages may write, or that have a view. */
   readonly landmarks: Landmarks | undefined;
+  /** Undefined unless the topic has a view. */
+  readonly watcher: Watcher | undefined;
   /** When the server has last begun to follow the log, as it has to after any restore. */
   attachedMs: number;
   /** Called after each batch of a room server that was read from the log. */
@@ -89,7 +94,7 @@ export class FollowedPartition {
   readonly started: Promise<void> = new Promise((resolve) => (this.#onStarted = resolve));
 
   constructor(options: FollowOptions) {
-    const { client, store, budgets, landmarks, warnings } = options;
+    const { client, store, budgets, landmarks, watchNotes, warnings } = options;
     const { clock } = client.cluster.host;
     this.#options = options;
     this.client = client;
@@ -104,9 +109,18 @@ export class FollowedPartition {
     this.#check = new StoreCheck(options);
     this.landmarks = landmarks;
     this.attachedMs = clock.wallTimeMs();
-    this.#watch =
-      landmarks &&
-      new LandmarkWatch({ landmarks, place: client, clock, changes: this.changes, warnings });
+    const shared = landmarks && {
+      landmarks,
+      place: client,
+      clock,
+      changes: this.changes,
+      warnings,
+    };
+    this.watcher =
+      shared &&
+      watchNotes &&
+      new Watcher({ ...shared, notes: watchNotes, recordAt: (offset) => this.recordAt(offset) });
+    this.#watch = shared && new LandmarkWatch({ ...shared, watcher: this.watcher });
     const parts: FollowParts = {
       life: this.#life,
       position: this.#position,
@@ -387,6 +401,12 @@ export class FollowedPartition {
     return this.#reader.readAll(offsets);
   }
 
+  /** Undefined if the log does not have it any more. */
+  async recordAt(offset: number): Promise<LogRecord | undefined> {
+    const [record] = offset < this.logStart ? [] : await this.readAll([offset]);
+    return record?.mark === 'gap' ? undefined : record;
+  }
+
   async row(room: string, key: string, orTombstone = false): Promise<LogRecord | undefined> {
     const row = await this.ask(({ rows }) => rows.get(room, key, orTombstone));
     return row && new LogRecord({ room, row });
@@ -438,6 +458,7 @@ export class FollowedPartition {
 
   #restart(): void {
     this.restarts++;
+    this.watcher?.onRestart();
     this.#noteAttached();
     this.#position.logStart = 0;
     this.#reader.forget();

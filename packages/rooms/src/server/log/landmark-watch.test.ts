@@ -3,7 +3,10 @@ import { expect, it } from 'vitest';
 import { LandmarkWatch } from './landmark-watch.ts';
 import type { Landmark } from './landmarks.ts';
 
-it('takes the first record after a machine has resumed from a snapshot of its memory', async () => {
+it.each([
+  ['its wall clock', 0],
+  ['both of its clocks', 60_000],
+])('takes the first record after a machine has resumed and set %s', async (_, skippedMs) => {
   let wallMs = 1_000_000;
   let monotonicMs = 0;
   const stored: Landmark[] = [];
@@ -17,13 +20,13 @@ it('takes the first record after a machine has resumed from a snapshot of its me
   for (const baseOffset of [0, 1, 2, 3]) {
     const batch = { baseOffset, maxTimestampMs: wallMs, producerId: SHARED_PRODUCER_ID };
     watch.onBatch(batch as never, {} as never, true);
-    wallMs += 60_000;
     // The snapshot is from the time of the second record.
-    if (baseOffset !== 1) monotonicMs += 60_000;
+    wallMs += baseOffset === 1 ? 60_000 : 10_000;
+    monotonicMs += baseOffset === 1 ? skippedMs : 10_000;
   }
   await expect.poll(() => stored.length).toBeGreaterThan(0);
   expect(stored).toEqual([
     [0, 1000],
-    [2, 1120],
+    [2, 1070],
   ]);
 });

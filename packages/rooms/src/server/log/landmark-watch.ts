@@ -1,6 +1,6 @@
 /**
  * Chooses the records of a partition that get a landmark (landmarks.ts), and stores these. Nothing tells a server of a restore, so it
- * takes each record that may be the first after one: the first since it has attached to the log or its machine has resumed,
+ * takes each record that may be the first after one: the first since it has attached to the log or its machine has resumed or stood still,
  * and any that follows a long pause.
  */
 import type { Clock } from '@odradek/ports';
@@ -11,6 +11,7 @@ import type { Checkpoint } from './checkpoint.ts';
 import { hashOfWrite, rowKeyOf, secondOf, type Landmark, type Landmarks } from './landmarks.ts';
 import type { BatchHeader, Place } from './log-port.ts';
 import { isOfPage, type LogRecord } from './log-record.ts';
+import { JUMP_MS, type Watcher } from './watcher.ts';
 
 /** As far as Kafka lets the clock of a program be ahead by default. */
 export const PROGRAM_AHEAD_MS = 3_600_000;
@@ -19,8 +20,8 @@ export const SERVER_AHEAD_MS = 10_000;
 const PAUSE_MS = 600_000;
 /** Among older records, compaction leaves pauses that never were. */
 const AGE_MS_MAX = 7 * 86_400_000;
-/** A machine that resumes from a snapshot of its memory sets only its wall clock forward, by more than this. */
-const JUMP_MS = 2000;
+/** The leader answers a fetch every 10 seconds. After a longer silence, the machine may have resumed with both of its clocks set. */
+const SILENCE_MS_MAX = 12_000;
 const WAITING_MAX = 100_000;
 const RETRY_MS = 2000;
 
@@ -36,6 +37,8 @@ export interface WatchParts {
   readonly clock: Clock;
   readonly changes: Changes;
   readonly warnings: RareWarnings;
+  /** Hears of all that happens here. Undefined unless the topic has a view. */
+  readonly watcher: Watcher | undefined;
 }
 
 export class LandmarkWatch {
@@ -46,8 +49,10 @@ export class LandmarkWatch {
   #latestMs = 0;
   /** When the server has last seen the end of the log. */
   #endSeenMs = -Infinity;
-  /** How far the wall clock was ahead of the monotonic one at the last batch. */
+  /** How far the wall clock was ahead of the monotonic one when the server last heard of the log. */
   #wallLeadMs = Infinity;
+  /** When the server has last got a batch or seen the end of the log, by the monotonic clock. */
+  #heardMs = Infinity;
   /** The second of the last batch that was behind an earlier one. */
   #slowSecond: number | undefined;
   /** Not empty while they are being stored. */
@@ -61,10 +66,12 @@ export class LandmarkWatch {
   onAttached(): void {
     this.#awaited = 'anybody';
     this.#latestMs = 0;
+    this.#parts.watcher?.onAttached();
   }
 
-  onEnd(): void {
-    this.#endSeenMs = this.#parts.clock.wallTimeMs();
+  onEnd(end: number): void {
+    this.#endSeenMs = this.#hear();
+    this.#parts.watcher?.onEnd(end);
   }
 
   onRecord(record: LogRecord): void {
@@ -78,11 +85,8 @@ export class LandmarkWatch {
 
   /** Comes before the batch's records. The server had come up to `before`. */
   onBatch(batch: BatchHeader, before: Checkpoint, hasCaughtUp: boolean): void {
-    const { clock } = this.#parts;
-    const nowMs = clock.wallTimeMs();
-    const wallLeadMs = nowMs - clock.monotonicMs();
-    if (wallLeadMs - this.#wallLeadMs > JUMP_MS) this.onAttached();
-    this.#wallLeadMs = wallLeadMs;
+    const nowMs = this.#hear();
+    if (hasCaughtUp) this.#parts.watcher?.onBatch(batch);
     const { baseOffset, maxTimestampMs } = batch;
     const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
     const timeMs = Math.min(maxTimestampMs, nowMs);
@@ -103,6 +107,19 @@ export class LandmarkWatch {
         this.#push({ landmark: [baseOffset, second], onlyIf: 'earlier' });
       this.#slowSecond = second;
     }
+  }
+
+  /** Returns the wall time. */
+  #hear(): number {
+    const { clock } = this.#parts;
+    const nowMs = clock.wallTimeMs();
+    const monotonicMs = clock.monotonicMs();
+    const wallLeadMs = nowMs - monotonicMs;
+    if (wallLeadMs - this.#wallLeadMs > JUMP_MS || monotonicMs - this.#heardMs > SILENCE_MS_MAX)
+      this.onAttached();
+    this.#wallLeadMs = wallLeadMs;
+    this.#heardMs = monotonicMs;
+    return nowMs;
   }
 
   /** For a batch of a program, which can give it any time. */

@@ -128,7 +128,7 @@ export class LogFollower {
     this.#wasAtEnd = nextOffset >= end;
     const lacksIndexes = this.#wasAtEnd && !life.hasCaughtUp && !store.catchUpIndexes();
     if (this.#wasAtEnd) {
-      this.#parts.watch?.onEnd();
+      this.#parts.watch?.onEnd(nextOffset);
       reader.remember(applied.records, bytes + applied.unpackedBytes);
       if (!life.hasCaughtUp && !lacksIndexes) life.send({ type: 'end.reached' });
     }

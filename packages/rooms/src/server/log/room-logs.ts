@@ -16,6 +16,7 @@ import { NotOwner } from './not-owner.ts';
 import { readRows } from './room-rows.ts';
 import { StateLosses } from './state-losses.ts';
 import type { Place } from './log-port.ts';
+import { WatchNotes } from './watch-notes.ts';
 
 /** A room of the state topic that no page can name. Its rows are the numbers of partitions, by `TOPIC/ID`. */
 const PARTITION_COUNTS = '\u0000partitions';
@@ -43,6 +44,8 @@ export type RoomLogsOptions = Pick<
     readonly unusedFileMs?: number | undefined;
     /** Whether pages may write to this topic of rows, or see it under a view. */
     readonly needsLandmarks: (topic: string) => boolean;
+    /** Whether the topic or one of its tables has a view in any room. */
+    readonly hasView: (topic: string) => boolean;
     /** The topic and its tables, as far as the app has them. */
     readonly tablesOf: (topic: string) => readonly IndexedTable[];
   };
@@ -92,6 +95,10 @@ export class RoomLogs {
   askState<T>(query: (store: RoomStore) => T): Promise<T> {
     const { partition } = this.state;
     return partition.despiteDamage(() => partition.ask(query));
+  }
+
+  syncState(): Promise<void> {
+    return this.state.partition.sync();
   }
 
   /** Replaces a row of the state topic by what `next` makes of its latest text. Null deletes the row, and undefined leaves it. */
@@ -245,6 +252,12 @@ export class RoomLogs {
     return (await partition.row(PARTITION_COUNTS, `${client.topic}/${topicId}`))?.timestampMs;
   }
 
+  /** For a server that gives pages no further positions. Never rejects. Undefined if there is nothing to note. */
+  noteWatches(): Promise<unknown> | undefined {
+    const noting = this.all().flatMap(({ partition }) => partition.watcher?.noteNow() ?? []);
+    return noting.length === 0 ? undefined : Promise.all(noting);
+  }
+
   /** Resolves when nothing is added to the stores any more. The caller closes the cluster meanwhile. */
   async close(): Promise<void> {
     this.#isClosed = true;
@@ -283,6 +296,7 @@ export class RoomLogs {
     const log = logs[partition];
     if (log === undefined) return;
     logs[partition] = undefined;
+    void log.partition.watcher?.noteNow();
     this.#options.serverWriter.leave(log);
     stop(log);
     log.partition.client.disconnect();
@@ -365,6 +379,7 @@ export class RoomLogs {
       const partition = new FollowedPartition({
         ...options,
         landmarks: hasLandmarks ? new Landmarks(this, client) : undefined,
+        watchNotes: this.#options.hasView(name) ? new WatchNotes(this, client) : undefined,
         highTime: this.highTime,
         topicId: id,
         firstId,

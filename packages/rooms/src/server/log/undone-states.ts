@@ -4,6 +4,7 @@ import type { FollowedPartition } from './followed-partition.ts';
 import { PROGRAM_AHEAD_MS, SERVER_AHEAD_MS } from './landmark-watch.ts';
 import type { LogRecord } from './log-record.ts';
 import { restoredMsOf } from './restore-time.ts';
+import { isOfServer } from './watcher.ts';
 
 /** A time bound is the start of a second, and no restore is done within one. */
 const SECOND_MS = 1000;
@@ -14,6 +15,8 @@ export interface Claimed {
   readonly proofCount: number;
   /** No record that the page had seen is from a later second. */
   readonly boundMs: number;
+  /** As in `Given`. */
+  readonly isWatched?: boolean | undefined;
 }
 
 /** The time of a position. Under a view, that is the start of its second. */
@@ -22,33 +25,29 @@ export const unstampedMs = (timestampMs: number): number =>
     ? timestampMs
     : Math.floor((timestampMs - STAMPED_MIN) / STAMPS) * SECOND_MS;
 
-async function recordAt(
-  partition: FollowedPartition,
-  offset: number,
-): Promise<LogRecord | undefined> {
-  const [record] = offset < partition.logStart ? [] : await partition.readAll([offset]);
-  return record?.mark === 'gap' ? undefined : record;
-}
-
 /**
  * Whether the log has lost any record up to this offset. It then ends earlier, or has later records in their place.
- * If compaction may have removed those, a landmark tells. In case that is missing, any noted restore since then counts.
+ * If compaction may have removed those, a landmark tells, or the lack of a note of a watch. In case both fail, any noted restore since then counts.
  */
 export async function isUndoneUpTo(
-  { partition, proofCount, boundMs }: Claimed,
+  { partition, proofCount, boundMs, isWatched = false }: Claimed,
   offset: number,
 ): Promise<boolean> {
   if (!(await partition.reach(offset, proofCount))) return true;
   let hasGap = offset >= 0 && offset < partition.logStart;
+  let named: LogRecord | undefined;
   for (let step = 0; offset - step >= partition.logStart; step = 2 * step + 1) {
-    const record = await recordAt(partition, offset - step);
+    const record = await partition.recordAt(offset - step);
+    if (step === 0) named = record;
     hasGap ||= record === undefined;
     if (record === undefined) continue;
-    const isOfServer = (record.writer ?? record.mark) !== undefined;
-    if (record.timestampMs >= boundMs + (isOfServer ? SECOND_MS : PROGRAM_AHEAD_MS)) return true;
-    if (isOfServer) break;
+    const aheadMs = isOfServer(record) ? SECOND_MS : PROGRAM_AHEAD_MS;
+    if (record.timestampMs >= boundMs + aheadMs) return true;
+    if (isOfServer(record)) break;
   }
   if (await partition.landmarks?.isLater(offset, boundMs)) return true;
+  if (offset >= 0 && (await partition.watcher?.doubts({ offset, boundMs, isWatched }, named)))
+    return true;
   return hasGap && (await restoredMsOf(partition)) > boundMs;
 }
 
@@ -83,7 +82,7 @@ export async function isVersionUndone(
 ): Promise<boolean> {
   const { partition, proofCount } = claimed;
   if (!(await partition.reach(offset, proofCount))) return true;
-  const record = await recordAt(partition, offset);
+  const record = await partition.recordAt(offset);
   if (record !== undefined) return Math.abs(record.timestampMs - timestampMs) >= SECOND_MS;
   if ((present?.offset ?? offset) < offset) return true;
   // Any later record that has survived shows that compaction has removed the version.

@@ -43,7 +43,7 @@ export async function whyUndone(
   { atMs, proofCount }: Arrival,
   incarnation: string,
 ): Promise<Refused | Confinement | undefined> {
-  const { boundMs, offset, hasView } = shownBy(write);
+  const { boundMs, offset, hasView, isWatched } = shownBy(write);
   const note = await noteOf(services.logs, incarnation);
   // An accepted call gets here only if the database has lost it.
   let isConfined = write.acceptedMs !== undefined;
@@ -60,7 +60,7 @@ export async function whyUndone(
     const hasRunSince = note !== undefined && (note.restartedMs ?? note.sinceMs) < boundMs;
     // Pages repeat their accepted calls after such a restore, and most of them were made on the lost effects of others.
     const needsItsState = hasView || (!hasRunSince && write.acceptedMs === undefined);
-    const claimed = { partition, proofCount, boundMs };
+    const claimed = { partition, proofCount, boundMs, isWatched };
     if (needsItsState && offset !== undefined && (await isUndoneUpTo(claimed, offset)))
       return UNDONE;
     isConfined ||= !hasRunSince && (await restoredMsOf(partition)) > boundMs;
