@@ -137,6 +137,25 @@ describe('the landmarks of fb51220f', () => {
   });
 });
 
+describe('the notes of watches of 27a002f0', () => {
+  const ROWS = '\u0000watches/tasks/0|';
+
+  it('vouch for a position whose record compaction has removed', async () => {
+    const { visit, titleOf, stateRows } = await open('watches-27a002f0');
+    // Only the note of a jump of the clock has a third number.
+    expect([...(await stateRows(ROWS)).values()].map((it) => JSON.parse(it).length)).toContain(3);
+    expect((await visit('bob')).refusals).toEqual([]);
+    expect(await titleOf(tasks, 'a')).toBe('secret');
+  });
+
+  it('are all that vouches for it', async () => {
+    const { visit, titleOf, deleteStateRows } = await open('watches-27a002f0');
+    await deleteStateRows(ROWS);
+    expect((await visit('bob')).refusals).toEqual(['Superseded']);
+    expect(await titleOf(tasks, 'a')).toBe('4');
+  });
+});
+
 it('the mark of a call that was resent to 5cd2b200 gets its landmark again', async () => {
   const { world, stateRows, deleteStateRows } = await open('resent-call-5cd2b200');
   const prefix = '\u0000landmarks/plain/';

@@ -70,7 +70,7 @@ async function startStage(writeProgram) {
   }
 
   return {
-    ...{ product, world, open },
+    ...{ product, world, open, put },
     ...parts,
     async accepted(write) {
       assert.equal((await world.result(write.then((it) => it.settled()))).state, 'sent');
@@ -156,6 +156,18 @@ const FILLERS = {
     assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
     await compact(tasks);
     await compact(plain);
+  },
+
+  /** Nothing was restored, but compaction has removed the version that Bob had seen. Before all that, the clock has jumped ahead. */
+  async watches({ product, world, tasks, put, writeSecret, compact }) {
+    const { time } = world.servers[0];
+    await world.wait(2 * SETTLING_MS);
+    await product.whileStopped(world, async () => (time.wallOffsetMs = -SETTLING_MS));
+    await put(tasks, { title: 'public' });
+    time.wallOffsetMs = 0;
+    await world.wait(SETTLING_MS);
+    await writeSecret();
+    await compact(tasks);
   },
 
   /** Dan has resent a lost call that changes no row. */
