@@ -108,6 +108,10 @@ export class Model {
       inDoubtUntilMs: 0,
     };
     if (this.withIdOf(file).some((it) => it.statuses.includes('gone'))) allow(file, 'gone');
+    // The parts that server code stores do not name their type. So a recovery may find them by a reference with another one.
+    const hasSameBytes = (it: File): boolean =>
+      it.source === 'server' && it.mayHaveBytes && it.ref.size === file.ref.size;
+    if (this.withIdOf(file).some(hasSameBytes)) allow(file, 'ready');
     this.files.push(file);
     return file;
   }
