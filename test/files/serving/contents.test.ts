@@ -160,7 +160,8 @@ it('completes an upload whose server has died at any call of the store', async (
   }
 });
 
-it.each(['a rival', 'an erasure', 'a removal'] as const)('races with %s', async (other) => {
+const RACERS = ['a rival', 'an erasure', 'a removal', 'a removal that is undone'] as const;
+it.each(RACERS)('races with %s', async (other) => {
   const prepared = start();
   await prepared.contents.append(ROOM, file, 0, bodyOf(bytes.subarray(0, 4 * MIB + 1)));
   const { seeds, rounds } = campaign('file-races', 30);
@@ -178,7 +179,9 @@ it.each(['a rival', 'an erasure', 'a removal'] as const)('races with %s', async 
     const disturb = async (): Promise<void> => {
       if (other === 'a rival') return resume(slow, wrong);
       for (let turns = random.uint32() % 300; turns > 0; turns--) await turn();
-      await (other === 'an erasure' ? slow.erase : slow.remove)(ROOM, file.id);
+      if (other === 'an erasure') return slow.erase(ROOM, file.id);
+      const retirement = await slow.retire(ROOM, file.id);
+      await (other === 'a removal' ? retirement.finish() : retirement.undo());
     };
     await Promise.all([resume(slow), resume(slow), disturb()].map((it) => it.catch(ignoreRefusal)));
     if (other === 'an erasure') expect(kinds(), `seed ${seed}`).toEqual(['gone']);

@@ -43,7 +43,8 @@ const BUGS: readonly RoomEdit[] = [
     seed: 1,
     file: `${SERVER}/files/collector/sweep.ts`,
     find: 'const retirement =',
-    replace: 'if (PLANTED) return this.#contents.remove(room, id); const retirement =',
+    replace:
+      'if (PLANTED) return (await this.#contents.retire(room, id)).finish(); const retirement =',
   },
   {
     name: 'files.erasure.forgottenAfterOutage',

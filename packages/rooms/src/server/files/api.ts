@@ -137,6 +137,4 @@ export interface FileContents {
   reinstate(room: string, id: string): Promise<void>;
   /** Like `reinstate`, but also for a file whose retired manifest a full store could not take. */
   recover(room: string, file: FileRef): Promise<void>;
-  /** Removes the bytes and all marks. */
-  remove(room: string, id: string): Promise<void>;
 }
