@@ -34,6 +34,7 @@ export async function misjudged(site: Site, machineOfOther: string): Promise<str
   const lines: string[] = [];
   for (const { node, user, page, front } of visits) {
     const isOther = node.machine === machineOfOther;
+    const isFirstVersion = node.app.topics.get('tasks')!.version === undefined;
     const check = (what: string, room: string, rows: Rows): void => {
       const isRight =
         (rows !== undefined) === (user === (isOther ? NEWCOMER : VETERAN)) &&
@@ -46,15 +47,15 @@ export async function misjudged(site: Site, machineOfOther: string): Promise<str
     for (const room of PROBED) {
       const { rows, completeAtMs, isReady } = front.room(room).rows(tasks).getSnapshot();
       // After a rollback the view leaves out the newer rows, so the table is not complete.
-      const mayLackRows = isOther && node.app.topics.get('tasks')!.version === undefined;
+      const mayLackRows = isOther && isFirstVersion;
       const isLoaded = isReady && front.room(room).getSnapshot().state === 'joined';
       const isAnswered = completeAtMs !== undefined || (mayLackRows && isLoaded);
       check('a page', room, isAnswered ? [...rows.values()] : undefined);
       front.room(room).leave();
       const asked = node.server!.room(room).query('tasks', { user: { id: user } });
-      // A call is refused for these rows only after the rule has allowed it.
+      // With or without a view, a call is refused for these rows, but only after the rule has allowed it.
       const answer = asked.catch((error) =>
-        mayLackRows && error.errorName === 'ServerOutdated' ? [] : unlessDenied(error),
+        isFirstVersion && error.errorName === 'ServerOutdated' ? [] : unlessDenied(error),
       );
       check('a call', room, (await world.result(answer)) as Rows);
     }

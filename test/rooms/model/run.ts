@@ -135,6 +135,8 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
       const report = [
         `Seed ${seed}, with ${layout}, version ${version} and a backup of the empty rooms:`,
         ...run.lines,
+        // After a violation each wait ends at once, so the error may be only its result.
+        ...[site.world.violation ?? []].flat(),
         error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
         `Replay: ${isShared ? 'TEST_SHARED=1 ' : ''}${engine ? `TEST_ENGINE=${engine.name} ` : ''}TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
       ].join('\n');

@@ -80,7 +80,7 @@ export class Device {
   lossReportsMax = 0;
   /** After a restore, the server refuses the earlier client's writes until a connection has outlasted its backlog. */
   isInDoubt = false;
-  readonly #sieves = new Map<string, Sieve>();
+  readonly #sieves = new Map<string, Sieve[]>();
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {
     this.page = new ClientPage(world, person.id, person.id);
@@ -120,7 +120,10 @@ export class Device {
 
   open(question: Question, isCurrent = false): void {
     const options = optionsOf(question, TABLES);
-    if (question.sieve) this.#sieves.set(sieveNameOf(question), question.sieve);
+    if (question.sieve) {
+      const name = sieveNameOf(question);
+      this.#sieves.set(name, [...(this.#sieves.get(name) ?? []), question.sieve]);
+    }
     const rows = query(this.room, orders, options.query as never);
     if (this.queries.some((it) => it.rows.loadMore === rows.loadMore)) return;
     const stores = {

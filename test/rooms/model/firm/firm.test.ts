@@ -127,6 +127,8 @@ async function run(
     }
   } catch (error) {
     const replay = `${isShared ? 'TEST_SHARED=1 ' : ''}TEST_ENGINE=${engine} TEST_SEED=${seed} TEST_ROUNDS=1 npx vitest run --project system model/firm`;
+    // After a violation each wait ends at once, so the error may be only its result.
+    if (world.violation !== undefined) lines.push(world.violation);
     (error as Error).message = [...lines, (error as Error).message, `Replay: ${replay}`].join('\n');
     throw error;
   } finally {

@@ -23,8 +23,8 @@ type Selection = ReturnType<typeof selectionIn>;
 /** What the user may know. */
 interface Visible {
   readonly states: readonly Tables[];
-  /** The sieves of the page's questions, by `sieveNameOf`. */
-  readonly sieves: ReadonlyMap<string, Sieve>;
+  /** The sieves of the page's questions, by `sieveNameOf`. Those that differ only in tests of the row's own fields can have one name. */
+  readonly sieves: ReadonlyMap<string, readonly Sieve[]>;
 }
 
 /** How the name of an answer has the question's sieve. */
@@ -40,14 +40,15 @@ function versionsOf(
   isWanted: (row: Row) => boolean,
 ): Row[] {
   const rows = states.flatMap((it) => [...it[table || 'orders']!.rows].filter(isWanted));
-  const meant = sieve && sieves.get(JSON.stringify(sieve))!;
-  return sieve ? rows.filter((row) => passesSieve(row, meant!, states)) : rows;
+  if (sieve === undefined) return rows;
+  const meant = sieves.get(JSON.stringify(sieve))!;
+  return rows.filter((row) => meant.some((it) => passesSieve(row, it, states)));
 }
 
 function* leaksOfWitness(selection: Selection, key: string, visible: Visible): Iterable<string> {
   const [root, ...steps] = chainIn(selection)!;
   if (!root.sieve?.steps.some((it) => JSON.stringify([it]) === JSON.stringify(steps))) return;
-  const tests = testsIn(visible.sieves.get(JSON.stringify(root.sieve))!);
+  const tests = visible.sieves.get(JSON.stringify(root.sieve))!.flatMap(testsIn);
   const table = selection.table;
   const alone = visible.states.map((it): Tables => {
     const rows = new Map([...it[table]!.rows].filter(([other]) => other === key));
