@@ -8,6 +8,16 @@ import { needsLinux } from '../test/support/systems.ts';
 import { formatSeeds } from './campaign/record.mjs';
 import { endTurns, failedSeedsIn, run } from './campaign/turn.mjs';
 
+it('gives a turn no variable that a broker would take for a configuration key', async () => {
+  const { output } = await run(['-p', 'Object.keys(process.env).join()']);
+  const added = output
+    .trim()
+    .split(',')
+    .filter((name) => !(name in process.env));
+  expect(added).not.toEqual([]);
+  expect(added.filter((name) => /^(ODRADEK|KAFKA)_/.test(name))).toEqual([]);
+});
+
 it('records the seeds of the rounds that have failed', () => {
   const output = [
     '  ok with seed 7',

@@ -9,7 +9,8 @@ const ROUNDS_MAX = 100;
 const ROUND_MS = 50;
 
 export class TurnProcesses {
-  #mark = `ODRADEK_TURN_${randomUUID().replaceAll('-', '')}`;
+  /** A broker takes each variable that begins with ODRADEK_ for a configuration key, and refuses an unknown one. */
+  #mark = `CAMPAIGN_TURN_${randomUUID().replaceAll('-', '')}`;
   /** The start time of each process that is known to belong to the turn, by its id. The system reuses ids. */
   #known = new Map();
   #since = 0;
