@@ -144,7 +144,9 @@ export const WRITERS = {
       // A backup would have to be given up.
       if (!value && model.backup === undefined && write.id % 2 === 0) {
         model.erasedTexts.push(`(${change.event}:`);
-        if (!(await room.erase(topic, event)).isErased) site.fail('isErased is false');
+        const { isErased } = await room.erase(topic, event);
+        // A server that is in trouble may not confirm, and erases its copy later.
+        if (!isErased && !site.isInTrouble) site.fail('isErased is false');
         return true;
       }
       const isFound = await (value ? room.edit(topic, event, value) : room.remove(topic, event));
