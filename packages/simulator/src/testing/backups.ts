@@ -16,6 +16,31 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
 const folderOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 /**
+ * Returns the function that takes one topic back to its present records, while all others keep theirs.
+ * An unclean election on Apache Kafka has that result, and so does a restore of single topics.
+ */
+export async function backUpTopic(world: RoomsWorld, topic: string): Promise<() => Promise<void>> {
+  const { disk } = world.brokers[0]!;
+  // With later checkpoints the broker would notice the loss, and refuse the partition.
+  const isOfTopic = ({ name }: { readonly name: string }): boolean =>
+    folderOf(name).replace(/-\d+$/, '') === topic || /^[^/]*checkpoint$/.test(name);
+  const files = new Map<string, Uint8Array>();
+  await whileStopped(world, async () => {
+    const volume = disk.memory.mount();
+    for (const { name } of (await volume.list('')).filter(isOfTopic))
+      files.set(name, (await volume.readSmall(name))!);
+    await volume.close();
+  });
+  return () =>
+    whileStopped(world, async () => {
+      const volume = disk.memory.mount();
+      for (const { name } of (await volume.list('')).filter(isOfTopic)) await volume.remove(name);
+      for (const [name, bytes] of files) await volume.replace(name, bytes);
+      await volume.close();
+    });
+}
+
+/**
  * Returns the function that restores the backup. As the command does, that deletes the store of rooms, and keeps newer files.
  * With `isLogOnly`, it leaves the store of files as it is. With `isNoted`, the broker knows the time of the restore.
  */

@@ -38,6 +38,9 @@ describe('writes keep their promises across restores', () => {
   const next = Array.from({ length: rounds }, (_, round) => first! + round * STRIDE);
   const ofBugs = new Set(RESTORE_BUGS.map(({ seed }) => seed));
   it.each([...next, ...failed, ...ofBugs])('with seed %i', runWithoutBug);
+  it.each([...next, ...failed])('if the state topic stays, with seed %i', (seed) =>
+    model.runSeed({ seed, earlier, isTopicAlone: true }),
+  );
 
   it('until each operation has run, and each kind of page has had secrets stored and refused', async () => {
     const missing = (): string[] => model.ENTRIES.filter((name) => !counts[name]);

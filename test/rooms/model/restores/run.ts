@@ -12,6 +12,7 @@ import type { Room, RoomWrite } from '@odradek/rooms/client';
 import {
   SeededRandom,
   backUp,
+  backUpTopic,
   startBoard,
   startClient,
   whileStopped,
@@ -65,6 +66,8 @@ export const ENTRIES: readonly string[] = [
 export interface RunOptions {
   readonly seed: number;
   readonly earlier: EarlierClient;
+  /** The restores take back only the topic of the rows. The state topic and the server's store stay as they are. */
+  readonly isTopicAlone?: boolean;
   /** Gets how often each operation has run, and what has become of the secrets. */
   readonly counts?: Record<string, number>;
 }
@@ -77,7 +80,8 @@ interface Made {
 }
 
 /** Rejects with the list of the operations if a promise is broken. */
-export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promise<void> {
+export async function runSeed(options: RunOptions): Promise<void> {
+  const { seed, earlier, isTopicAlone = false, counts = {} } = options;
   const random = new SeededRandom(seed, 'restores');
   const compactions = new SeededRandom(seed, 'compactions');
   const world = await startBoard(app, { seed, settings: { 'log.cleaner.backoff.ms': '1000' } });
@@ -92,7 +96,10 @@ export async function runSeed({ seed, earlier, counts = {} }: RunOptions): Promi
   const outdated = new Map<User, number>();
 
   for (const key of KEYS) await world.result(onServer().publish(tasks, { key, value: {} }));
-  const backUpNow = () => backUp(world, { isNoted: random.happens(0.5) });
+  function backUpNow(): Promise<() => Promise<void>> {
+    const isNoted = random.happens(0.5);
+    return isTopicAlone ? backUpTopic(world, tasks.name) : backUp(world, { isNoted });
+  }
   let restore = await backUpNow();
   const readings: Reading[] = ['rows', 'query', 'follow', 'earlier'];
   const users = random

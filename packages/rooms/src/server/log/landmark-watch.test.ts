@@ -19,7 +19,7 @@ it.each([
   } as never);
   for (const baseOffset of [0, 1, 2, 3]) {
     const batch = { baseOffset, maxTimestampMs: wallMs, producerId: SHARED_PRODUCER_ID };
-    watch.onBatch(batch as never, {} as never, true);
+    watch.onBatch(batch as never, {} as never, true, true);
     // The snapshot is from the time of the second record.
     wallMs += baseOffset === 1 ? 60_000 : 10_000;
     monotonicMs += baseOffset === 1 ? skippedMs : 10_000;

@@ -4,7 +4,6 @@
  * and any that follows a long pause.
  */
 import type { Clock } from '@odradek/ports';
-import { SHARED_PRODUCER_ID } from '@odradek/protocol';
 import type { RareWarnings } from '../rare-warnings.ts';
 import type { Changes } from '../waiting.ts';
 import type { Checkpoint } from './checkpoint.ts';
@@ -83,25 +82,33 @@ export class LandmarkWatch {
     this.#push({ landmark: [offset, secondOf(timestampMs), hashOfWrite({ writer, sequence })] });
   }
 
-  /** Comes before the batch's records. The server had come up to `before`. */
-  onBatch(batch: BatchHeader, before: Checkpoint, hasCaughtUp: boolean): void {
+  /**
+   * Comes before the batch's records. The server had come up to `before`. `hasServersTime` tells that the batch's time is from the
+   * clock of a room server. A Kafka program can give its records any time.
+   */
+  onBatch(
+    batch: BatchHeader,
+    before: Checkpoint,
+    hasCaughtUp: boolean,
+    hasServersTime: boolean,
+  ): void {
     const nowMs = this.#hear();
     if (hasCaughtUp) this.#parts.watcher?.onBatch(batch);
     const { baseOffset, maxTimestampMs } = batch;
-    const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
     const timeMs = Math.min(maxTimestampMs, nowMs);
     const lastMs = Math.max(this.#latestMs, before.lastBatch?.maxTimestampMs ?? 0);
     this.#latestMs = Math.max(this.#latestMs, timeMs);
     const isFirst =
-      hasCaughtUp && (this.#awaited === 'anybody' || (this.#awaited === 'server' && isOfServer));
+      hasCaughtUp &&
+      (this.#awaited === 'anybody' || (this.#awaited === 'server' && hasServersTime));
     const isRecent = hasCaughtUp || nowMs - timeMs <= AGE_MS_MAX;
     const second = secondOf(maxTimestampMs);
     if (isFirst || (isRecent && timeMs - lastMs >= PAUSE_MS)) {
       this.#slowSecond = undefined;
-      if (hasCaughtUp) this.#awaited = isOfServer ? 'nobody' : 'server';
-      if (isOfServer) this.#push({ landmark: [baseOffset, second] });
+      if (hasCaughtUp) this.#awaited = hasServersTime ? 'nobody' : 'server';
+      if (hasServersTime) this.#push({ landmark: [baseOffset, second] });
       else this.#push({ landmark: [baseOffset, this.#earliestSecond(timeMs)], onlyIf: 'later' });
-    } else if (isOfServer && isRecent && second < secondOf(before.highMs ?? 0)) {
+    } else if (hasServersTime && isRecent && second < secondOf(before.highMs ?? 0)) {
       // A clock is behind another one, or was set back. The landmark in front would make this batch's writes look lost.
       if (second !== this.#slowSecond)
         this.#push({ landmark: [baseOffset, second], onlyIf: 'earlier' });

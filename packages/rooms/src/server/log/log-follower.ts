@@ -10,7 +10,7 @@ import { SMALL_BATCH_RECORDS, weightAfter } from '../work-budget.ts';
 import type { HeldBatch } from './direct-port.ts';
 import type { LandmarkWatch } from './landmark-watch.ts';
 import type { BatchHeader, FetchedData } from './log-port.ts';
-import { LogRecord, type TopicFormat } from './log-record.ts';
+import { LogRecord, isEmptyMark, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 import type { PartitionLife } from './partition-life.ts';
 import type { ReadPosition } from './read-position.ts';
@@ -193,12 +193,13 @@ export class LogFollower {
       const from = position.checkpoint.nextOffset;
       const { records, nextOffset } = fetched.read(cluster.host, topic, partition, from);
       const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
+      const hasServersTime = isOfServer || isEmptyMark(records, format);
       if (nextOffset > from)
-        this.#parts.watch?.onBatch(batch, position.checkpoint, life.hasCaughtUp);
+        this.#parts.watch?.onBatch(batch, position.checkpoint, life.hasCaughtUp, hasServersTime);
       let count = 0;
       for (const each of records) {
         if (inStep >= RECORDS_PER_STEP && !(isOfServer && life.hasCaughtUp)) {
-          this.#passed(batch, each.offset, count);
+          this.#passed(batch, each.offset, count, hasServersTime);
           count = 0;
           inStep = 0;
           yield;
@@ -210,7 +211,7 @@ export class LogFollower {
         // Others would push out the records that pages need, and keep the collector busy.
         if (this.#route(record)) applied.records.push(record);
       }
-      this.#passed(batch, nextOffset, count);
+      this.#passed(batch, nextOffset, count, hasServersTime);
       if (isOfServer) this.#parts.onServersBatch();
     }
   }
@@ -229,14 +230,14 @@ export class LogFollower {
     if (logStart > position.logStart) this.#setLogStart(logStart);
     const startMs = this.#clock.monotonicMs();
     this.#options.counters.noteTime(startMs);
-    this.#parts.watch?.onBatch(batch, position.checkpoint, true);
+    this.#parts.watch?.onBatch(batch, position.checkpoint, true, true);
     for (const record of records) this.#route(new LogRecord(record, format));
     if (format.hasRows && records.length > SMALL_BATCH_RECORDS) {
       const { handler } = this.#options.client;
       const tookMs = this.#clock.monotonicMs() - startMs;
       handler.recordWeight = weightAfter(handler.recordWeight ?? 1, records.length, tookMs);
     }
-    this.#passed(batch, baseOffset + records.length, records.length);
+    this.#passed(batch, baseOffset + records.length, records.length, true);
     void this.#advance(batch.sizeBytes);
     return true;
   }
@@ -249,9 +250,9 @@ export class LogFollower {
     return router.route(record);
   }
 
-  #passed(batch: BatchHeader, nextOffset: number, count: number): void {
+  #passed(batch: BatchHeader, nextOffset: number, count: number, hasServersTime: boolean): void {
     const { position, router } = this.#parts;
-    position.pass(batch, nextOffset, count);
+    position.pass(batch, nextOffset, count, hasServersTime);
     const delivered = router.deliveredCount;
     router.deliveredCount = 0;
     // A Kafka program can write any timestamp, and another server's clock may be ahead.

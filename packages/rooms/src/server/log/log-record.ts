@@ -306,3 +306,9 @@ export const emptyMark = (timestampMs: number): RecordInput => ({
   headers: [markHeader('sequence')],
   timestampMs,
 });
+
+/** Whether a batch has nothing but an `emptyMark`. Servers send such a batch without their producer id. */
+export const isEmptyMark = (records: readonly KafkaRecord[], format: TopicFormat): boolean =>
+  records.length === 1 &&
+  records[0]!.value === null &&
+  new LogRecord(records[0]!, format).mark === 'sequence';

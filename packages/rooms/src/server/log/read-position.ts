@@ -47,10 +47,9 @@ export class ReadPosition {
     this.moveTo(checkpoint, this.#inherited);
   }
 
-  /** The batch has been applied up to `nextOffset`, which has taken `count` more records. */
-  pass(batch: BatchHeader, nextOffset: number, count: number): void {
+  /** The batch has been applied up to `nextOffset`, which has taken `count` more records. `hasServersTime` is as in `LandmarkWatch`. */
+  pass(batch: BatchHeader, nextOffset: number, count: number, hasServersTime: boolean): void {
     const before = this.checkpoint;
-    // A Kafka program can give its records any time.
     const isOfServer = batch.producerId === SHARED_PRODUCER_ID;
     const checkpoint = {
       topicId: before.topicId,
@@ -61,7 +60,7 @@ export class ReadPosition {
         : this.nextSequence,
       lastBatch: new MarkOfBatch(batch),
       wallTimeMs: this.#clock.wallTimeMs(),
-      highMs: isOfServer ? Math.max(before.highMs ?? 0, batch.maxTimestampMs) : before.highMs,
+      highMs: hasServersTime ? Math.max(before.highMs ?? 0, batch.maxTimestampMs) : before.highMs,
     };
     this.moveTo(checkpoint, this.#inherited);
   }
