@@ -468,7 +468,14 @@ export type FromServer =
       /** It is a call that has run in a database. */
       isOutside?: true | undefined;
     }
-  | { type: 'refused'; sequence: number; errorName: RefusalName; reason: string }
+  | {
+      type: 'refused';
+      sequence: number;
+      errorName: RefusalName;
+      reason: string;
+      /** A restore may be the cause. Later writes that rest on this one must then be refused, too. */
+      isUndone?: true | undefined;
+    }
   /**
    * A write, or without `sequence` the joining of the room, has to wait. With `PageOutdated` nothing waits: `written` follows
    * at once, and the reason names fields that were left out of a write without `defaults`. With `RecordsLost` it also follows

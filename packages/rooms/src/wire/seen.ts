@@ -20,6 +20,8 @@ export type Seen = readonly [
   read: readonly SeenRow[] | null,
   /** 1 if a server that notes its watches has given the offset (server/log/watch-notes.ts). Only such a server names a time bound. */
   isWatched?: 0 | 1,
+  /** The browser's last write that was refused because of a restore. A further restore may have lost that refusal. It is added when the write is sent. */
+  lastUndone?: number,
 ];
 
 /** So many fit into an `origin`. */

@@ -61,6 +61,8 @@ export class Outbox {
   readonly pending = new Map<number, StoredWrite>();
   /** The latest sent writes. */
   readonly receipts = new Map<number, StoredWrite>();
+  /** As in `Head`. It is stored with the outcome of that write. */
+  lastUndone: number;
   readonly #kept: KeptWrites;
   readonly #revisions: (() => Promise<void>)[] = [];
   readonly #refused = new Map<number, StoredWrite>();
@@ -83,6 +85,7 @@ export class Outbox {
     this.#storage = storage;
     this.#sequence = head.sequence;
     this.#cancelled = head.cancelled;
+    this.lastUndone = head.lastUndone ?? 0;
     this.#kept = new KeptWrites(lanes, options.keptBytes);
     this.#reading = new Chore(options, () => this.#read());
     this.#saving = new Chore(options, () => this.#save());
@@ -460,7 +463,16 @@ export class Outbox {
         if (receipt === undefined) transaction.delete(WRITES, sequence);
         else transaction.put(WRITES, sequence, receipt);
       }
-      writeHead(transaction, withHeld({ ...head, pending, refused, bytes, cancelled }, -held));
+      const { lastUndone } = this;
+      const next = {
+        ...head,
+        pending,
+        refused,
+        bytes,
+        cancelled,
+        ...(lastUndone && { lastUndone }),
+      };
+      writeHead(transaction, withHeld(next, -held));
       this.#cancelled = cancelled;
       return onDone;
     });

@@ -20,6 +20,12 @@ const CONFIRMED_MS = 2_000;
  */
 const HAS_EVENT_KEY = /00[\da-z]{18}/;
 
+/** Completes an origin that names rows (wire/seen.ts). */
+function withLastUndone(origin: StoredWrite['origin'], lastUndone: number): StoredWrite['origin'] {
+  if (lastUndone === 0 || typeof origin !== 'string' || !origin.includes('[[')) return origin;
+  return JSON.stringify(Object.assign(JSON.parse(origin), { 5: lastUndone }));
+}
+
 export class Sender {
   readonly #clock: Clock;
   readonly #outbox: Outbox;
@@ -105,6 +111,8 @@ export class Sender {
 
   answered(answer: MessageOf<FromServer, 'written' | 'refused'>): void {
     this.#window?.answered(answer.sequence);
+    if (answer.type === 'refused' && answer.isUndone)
+      this.#outbox.lastUndone = Math.max(this.#outbox.lastUndone, answer.sequence);
     this.#outbox.settle(
       answer.sequence,
       answer.type === 'written'
@@ -162,7 +170,8 @@ export class Sender {
       this.#clock.monotonicMs() - monotonicMs,
     );
     for (let write; (write = this.#window?.next());) {
-      const { sequence, room, topic, removed, defaults, body, acceptedMs, origin } = write;
+      const { sequence, room, topic, removed, defaults, body, acceptedMs } = write;
+      const origin = withLastUndone(write.origin, this.#outbox.lastUndone);
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
       const { isCancelled } = this.#outbox.pending.get(sequence) ?? write;
       const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs };

@@ -47,6 +47,8 @@ export interface Head {
   ])[];
   /** The latest writes that were cancelled in time and are deleted, for fronts that have missed the outcome. */
   readonly cancelled?: readonly number[] | undefined;
+  /** The last write that was refused because of a restore. */
+  readonly lastUndone?: number;
   readonly hold?: Hold;
   /** Addresses that tabs may still have were taken from `StoredApp.addresses`, because they may lead to another app. */
   readonly hasDroppedAddresses?: boolean;

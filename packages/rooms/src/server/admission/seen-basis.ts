@@ -48,10 +48,11 @@ export function seenBy({ origin, acceptedMs }: WriteAge): Seen | undefined {
       ? undefined
       : [origin === undefined ? Number.MAX_SAFE_INTEGER : origin - 1, acceptedMs, [], null];
   try {
-    const [offset, boundMs, named, read, watched] = JSON.parse(origin) as Seen;
+    const [offset, boundMs, named, read, watched, lastUndone] = JSON.parse(origin) as Seen;
     const isValid = isOffset(offset) && Number.isFinite(boundMs) && isList(named);
     if (!isValid || !isList(read ?? [])) return undefined;
     const seen = [offset, boundMs, named, read ?? null] as const;
+    if (isOffset(lastUndone)) return [...seen, watched === 1 ? 1 : 0, lastUndone!];
     return watched === 1 ? [...seen, watched] : seen;
   } catch {
     return undefined;
@@ -71,7 +72,7 @@ export function shownBy(call: WriteAge): Shown {
 
 export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence> {
   const { partition, write, writer, rows, keys, isGuarded } = needs;
-  const [offset, boundMs, named, read, watched] = seen;
+  const [offset, boundMs, named, read, watched, lastUndone = 0] = seen;
   const claimed = { ...needs, boundMs, isWatched: watched === 1 };
   const hashes = keys && new Set(keys.map((key) => hashOfText(key)));
   const present = new Map(rows.map((row) => [hashOfText(row.key!), row]));
@@ -94,9 +95,14 @@ export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence
         other === hash && (offset >= 0 || (row.writer === writer && row.sequence >= sequence)),
     );
 
+  async function isUndone(sequence: number): Promise<boolean> {
+    if (await isNoted(undoneWritesKeyOf(writer), sequence)) return true;
+    return sequence <= lastUndone && !(await isNoted(writer, sequence));
+  }
+
   // The user had seen the effect of a pending write, which may have made the row private.
   for (const [, , , sequence] of listed)
-    if (sequence > 0 && (await isNoted(undoneWritesKeyOf(writer), sequence))) return 'lost';
+    if (sequence > 0 && (await isUndone(sequence))) return 'lost';
   const lacksNames = (write.call !== undefined && read === null) || ![...present].every(isNamed);
   if (isGuarded && lacksNames && keys && (await isUndoneUpTo(claimed, offset))) return 'lost';
   for (const row of listed) if (!(await isBack(row))) return 'awaited';

@@ -160,7 +160,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
           subject: subjectOf(write),
           ...outcome,
         });
-      output.send({ type: 'refused', sequence, ...outcome });
+      output.send({ type: 'refused', sequence, ...outcome, isUndone: write.isUndone });
     }
     changes.notify();
     if (this.#mixesTopics) this.#submitInOrder(room);

@@ -338,6 +338,10 @@ export class Lane {
   /** The rules are asked only for the reason. To accept the write now would put it behind later ones. */
   async #refuseAgain(write: Write, version: number): Promise<Refused | undefined> {
     const { room, writer, sequence } = write;
+    const noted = await this.#options.partition.ask(({ writes }) =>
+      writes.find(room, undoneWritesKeyOf(writer.key), sequence),
+    );
+    if (typeof noted === 'object') write.isUndone = true;
     try {
       const verdict = await this.#admit(write, version);
       if (verdict === undefined || 'reason' in verdict) return verdict;
@@ -345,9 +349,6 @@ export class Lane {
       if (!(error instanceof AwaitsLostWrite)) throw error;
       return UNDONE_EARLIER;
     }
-    const noted = await this.#options.partition.ask(({ writes }) =>
-      writes.find(room, undoneWritesKeyOf(writer.key), sequence),
-    );
     return typeof noted === 'object' ? UNDONE_EARLIER : REFUSED_EARLIER;
   }
 
