@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { Producer } from '@odradek/client';
 import type { RefusedWrite } from '@odradek/rooms/client';
-import { startClient, watched } from '@odradek/simulator/testing/rooms';
+import { startClient, watched, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { whileStopped } from '../../packages/simulator/src/testing/backups.ts';
 import { dropMessages } from '../../packages/simulator/src/testing/client-page.ts';
@@ -11,6 +11,7 @@ import {
   SECRETS,
   start,
   tasks,
+  type User,
 } from '../../packages/simulator/src/testing/private-rows-world.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
@@ -36,6 +37,15 @@ async function startHidden(isNoted = true) {
   const refill = () => it.run(it.onServer().publish(tasks, { key: 'other', value: {} }));
   const outcome = async () => [(await it.shownTo('cat')).includes(SECRET), it.bob.refusals()];
   return { ...it, rows, refill, outcome };
+}
+
+async function storeUndoneLane(world: RoomsWorld, bob: User, text: string | null): Promise<void> {
+  const { writer } = bob.page.sent.find((it) => it.type === 'hello')!;
+  const digestOf = (name: string) => createHash('sha256').update(name).digest('hex').slice(0, 24);
+  const key = `\u0000undone lanes|${digestOf(`bob|${writer}`)}${digestOf('tasks|team/1')}`;
+  const row = { key: Buffer.from(key), value: text === null ? null : Buffer.from(text) };
+  const { cluster } = startClient(world.environment, 'program', 'program');
+  await world.result(new Producer(cluster).send('odradek.rooms.app.state', row));
 }
 
 describe('a pending write of an earlier page on a row that has lost its privacy', () => {
@@ -122,9 +132,11 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
       const { run, world, bob, rows, restore, outcome } = await startHidden(false);
       await run(bob.room.update(tasks, 'a', { title: SECRET }));
       await restore();
-      bob.page.onConnection = (connection) => dropMessages(connection, ['write', 'pong']);
+      const dropped: ('write' | 'pong')[] = ['write'];
+      bob.page.onConnection = (connection) => dropMessages(connection, dropped);
       bob.page.setOffline(false);
       await world.until(() => rows().rows.get('a')?.value.isPrivate === undefined);
+      dropped.push('pong');
       await world.wait(waitMs);
       bob.page.onConnection = () => {};
       await whileStopped(world, async () => {});
@@ -139,6 +151,20 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
       expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, ['Superseded']]);
     },
   );
+
+  it('is refused after a second restore, if it had not reached the server after the first', async () => {
+    const { run, world, bob, restore, outcome } = await startHidden(false);
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    await restore();
+    bob.page.onConnection = (connection) => dropMessages(connection, ['write', 'pong']);
+    await bob.comeBack(SETTLING_MS);
+    bob.page.setOffline(true);
+    bob.page.onConnection = () => {};
+    // This stands for a backup that has all records which the page has got, but not the server's note about the page.
+    await storeUndoneLane(world, bob, null);
+    await bob.comeBack(SETTLING_MS);
+    expect(await outcome()).toEqual([false, ['Superseded']]);
+  });
 
   it('is refused behind many others, also if the connection is cut between them', async () => {
     const { run, world, bob, restore, outcome } = await startHidden();
@@ -156,12 +182,7 @@ describe('a pending write of an earlier page on a row that has lost its privacy'
 
 it('the stored row of an undone lane refuses the pending write of an earlier page', async () => {
   const { run, world, bob, outcome } = await startHidden();
-  const { writer } = bob.page.sent.find((it) => it.type === 'hello')!;
-  const digestOf = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 24);
-  const key = `\u0000undone lanes|${digestOf(`bob|${writer}`)}${digestOf('tasks|team/1')}`;
-  const row = { key: Buffer.from(key), value: Buffer.from('{"topic":"tasks","partition":0}') };
-  const { cluster } = startClient(world.environment, 'program', 'program');
-  await run(new Producer(cluster).send('odradek.rooms.app.state', row));
+  await storeUndoneLane(world, bob, '{"topic":"tasks","partition":0}');
   await run(bob.room.update(tasks, 'a', { title: SECRET }));
   await bob.comeBack();
   expect(await outcome()).toEqual([false, ['Superseded']]);

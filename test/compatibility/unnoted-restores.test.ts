@@ -128,12 +128,11 @@ describe('the landmarks of fb51220f', () => {
     expect(await titleOf(plain, 'b')).toBe('lost');
   });
 
-  it('are all that tells of the restore', async () => {
+  it('are all that tells of the restore of the private row', async () => {
     const { visit, titleOf, deleteStateRows } = await open('landmarks-fb51220f');
     await deleteStateRows('\u0000landmarks/');
-    await visit('ann');
     await visit('bob');
-    expect([await titleOf(plain, 'b'), await titleOf(tasks, 'a')]).toEqual([undefined, 'secret']);
+    expect(await titleOf(tasks, 'a')).toBe('secret');
   });
 });
 
@@ -154,6 +153,12 @@ describe('the notes of watches of 27a002f0', () => {
     expect((await visit('bob')).refusals).toEqual(['Superseded']);
     expect(await titleOf(tasks, 'a')).toBe('4');
   });
+});
+
+it('a browser of 6c0b5945 knows of a refusal that a second restore has lost', async () => {
+  const { visit, titleOf } = await open('last-undone-6c0b5945');
+  expect((await visit('bob')).refusals).toEqual(['Superseded', 'Superseded']);
+  expect(await titleOf(tasks, 'a')).toBe('public');
 });
 
 it('the mark of a call that was resent to 5cd2b200 gets its landmark again', async () => {

@@ -170,6 +170,25 @@ const FILLERS = {
     await compact(tasks);
   },
 
+  /** Bob's change of the task to private was refused after a restore. A second one has lost that refusal, and his secret is still pending. */
+  async 'last-undone'({ product, world, tasks, put, open, restore }) {
+    const bob = await open('bob');
+    product.watched(bob.room.rows(tasks));
+    await put(tasks, { title: 'lost' });
+    await world.wait(SETTLING_MS);
+    bob.page.setOffline(true);
+    const hiding = await world.result(bob.room.update(tasks, 'a', { isPrivate: true }));
+    await restore();
+    const dropped = [];
+    bob.page.onConnection = (connection) => product.dropMessages(connection, dropped);
+    bob.page.setOffline(false);
+    await world.wait(SETTLING_MS);
+    dropped.push('write');
+    await world.result(bob.room.update(tasks, 'a', { title: 'secret' }));
+    assert.equal((await world.result(hiding.settled())).errorName, 'Superseded');
+    await restore();
+  },
+
   /** Dan has resent a lost call that changes no row. */
   async 'resent-call'({ changeNothing, open, accepted, restore, visit }) {
     const dan = await open('dan');

@@ -4,7 +4,7 @@ import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { query } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { whileStopped } from '../testing/backups.ts';
-import { watched } from '../testing/client-page.ts';
+import { dropMessages, watched } from '../testing/client-page.ts';
 import {
   PATIENCE_MS,
   SECRET,
@@ -192,6 +192,32 @@ describe('a write on a row that has lost its privacy', () => {
     },
   );
 });
+
+it.each(WRITES)(
+  'a write behind a refused one is refused if a second restore has lost that refusal: %s',
+  async (_, write) => {
+    const { run, world, ann, bob, accepted, restore, shownTo } = await start();
+    showAll(bob.room);
+    await accepted(ann.room.update(tasks, 'a', { title: 'lost' }));
+    await world.wait(5000);
+    bob.page.setOffline(true);
+    await run(bob.room.update(tasks, 'a', { isPrivate: true }));
+    await restore();
+    const dropped: 'write'[] = [];
+    bob.page.onConnection = (connection) => dropMessages(connection, dropped);
+    await bob.comeBack();
+    dropped.push('write');
+    await run(write(bob.room));
+    await world.until(() => bob.refusals().length > 0);
+    await restore();
+    dropped.pop();
+    bob.page.crash();
+    await bob.page.lead();
+    await bob.comeBack(PATIENCE_MS);
+    expect(await shownTo('cat')).not.toContain(SECRET);
+    expect(bob.refusals()).toEqual(['Superseded', 'Superseded']);
+  },
+);
 
 describe('a tab that reads rows only with `follow`', () => {
   it.each(WRITES)('has its pending write refused, and not the next: %s', async (_, write) => {

@@ -6,6 +6,8 @@
  * The page does not say where its backlog ends either. So all writes of the connection's first seconds count, and further ones for
  * as long as they are so many that the page may be holding back more. So do repeated writes, as which a page also marks those
  * that it has held back for seconds.
+ *
+ * The undone position is the only evidence that outlasts a further restore. So the *repair* of such a copy waits for the end of the backlog.
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
@@ -29,6 +31,8 @@ const QUIET_MS = 5000;
 /** A page asks about its first unused copy after a second, and about each further one within another. */
 const NEXT_CHECK_MS = 2500;
 const CHECKS_MS_MAX = 60_000;
+/** Longer than a write waits for a lost one. */
+const REPAIR_WAIT_MS_MAX = 75_000;
 const PING_PAUSE_MS = 1000;
 /** A page holds back a room's writes when an eighth of its limits is unanswered. These may fall into two periods of counting. */
 const BUSY_SHARE = 1 / 16;
@@ -40,7 +44,13 @@ type Member = SentWrite & Pick<Write, 'isUndone'> & { readonly bytes: number };
 interface NamedPosition extends Lane {
   readonly position: Position;
   readonly proofCount: number;
-  judging?: Promise<void> | undefined;
+  /** Resolves with whether it is undone. */
+  judging?: Promise<boolean> | undefined;
+}
+
+interface Repairs {
+  readonly sinceMs: number;
+  readonly waiting: (() => void)[];
 }
 
 const nameOf = ({ room, topic }: Lane): string => `${topic}|${room}`;
@@ -67,6 +77,8 @@ export class Backlog {
   /** The positions that have yet to be compared with the log. */
   #unjudged: Map<string, NamedPosition> | undefined;
   #undoneLanes: UndoneLanes | undefined;
+  /** Undefined unless some wait. Meanwhile the page shows what is lost, so each of its writes is part of the backlog. */
+  #repairs: Repairs | undefined;
   /** While rows say that lanes are undone, the server waits for the end of the backlog, and then for the answer to a ping. */
   #awaited: 'nothing' | 'end' | 'pong' | 'closed' = 'nothing';
   /** The contents of refused writes. If one comes again, the app has called `resend()`. */
@@ -93,6 +105,7 @@ export class Backlog {
   /** All that the page has sent before this has arrived. Mere silence does not show that, because a connection can be dead. */
   onPong(): void {
     if (this.#awaited !== 'pong' || !this.#isDone) return;
+    if (this.#repairs !== undefined) return this.#beginRepairs();
     // After a failure, the next ping leads here again.
     this.#undoneLanes!.deleteRows().catch(() => {});
   }
@@ -123,7 +136,8 @@ export class Backlog {
       this.#unjudged.set(key, { room, topic, position, proofCount });
     }
     // A later release connects for earlier tabs only rarely, so its positions are judged when one of these writes.
-    return isOfEarlierRelease ? this.#judge(key) : undefined;
+    if (!isOfEarlierRelease) return undefined;
+    return this.#judge(key)?.then((isUndone) => (isUndone ? this.#whenRepairable() : undefined));
   }
 
   /** Takes each write as it arrives. */
@@ -189,25 +203,47 @@ export class Backlog {
     this.#unanswered = undefined;
     this.#unjudged = undefined;
     this.#refused = undefined;
+    this.#beginRepairs();
   }
 
   get #isOver(): boolean {
+    return this.#repairs === undefined && this.#isQuiet;
+  }
+
+  get #isQuiet(): boolean {
     return this.#services.clock.monotonicMs() > this.#endMs;
   }
 
   get #isDone(): boolean {
-    return this.#isOver && !this.#unanswered?.size;
+    return this.#isQuiet && !this.#unanswered?.size;
+  }
+
+  #whenRepairable(): Promise<void> | undefined {
+    if (!this.isBusy || this.#awaited === 'closed') return undefined;
+    const repairs = (this.#repairs ??= {
+      sinceMs: this.#services.clock.monotonicMs(),
+      waiting: [],
+    });
+    return new Promise((resolve) => repairs.waiting.push(resolve));
+  }
+
+  #beginRepairs(): void {
+    const waiting = this.#repairs?.waiting ?? [];
+    this.#repairs = undefined;
+    // Until the repair has arrived, the user can write on lost rows.
+    this.#endMs = this.#services.clock.monotonicMs() + QUIET_MS;
+    for (const resolve of waiting) resolve();
   }
 
   /** After a failure, the position stays for the next write. */
-  #judge(key: string): Promise<void> | undefined {
+  #judge(key: string): Promise<boolean> | undefined {
     const named = this.#unjudged?.get(key);
     if (named === undefined) return undefined;
     named.judging ??= this.#compare(key, named).finally(() => (named.judging = undefined));
     return named.judging;
   }
 
-  async #compare(key: string, named: NamedPosition): Promise<void> {
+  async #compare(key: string, named: NamedPosition): Promise<boolean> {
     const { app, logs } = this.#services;
     const { topic, room, position, proofCount } = named;
     const isUndone =
@@ -216,6 +252,7 @@ export class Backlog {
     if (isUndone) await this.#usedLanes().add(named);
     this.#awaitEnd();
     this.#unjudged?.delete(key);
+    return isUndone;
   }
 
   #usedLanes(): UndoneLanes {
@@ -229,11 +266,14 @@ export class Backlog {
 
   async #pingWhenDone(): Promise<void> {
     const { changes, output } = this.#page;
+    const { clock } = this.#services;
     const isClosed = (): boolean => this.#awaited === 'closed';
     this.#awaited = 'end';
     while (this.isBusy) {
       await changes.pause(PING_PAUSE_MS);
       if (isClosed()) return;
+      const waitedMs = clock.monotonicMs() - (this.#repairs?.sinceMs ?? Infinity);
+      if (waitedMs > REPAIR_WAIT_MS_MAX) this.#beginRepairs();
       if (!this.isBusy || !this.#isDone || output.isBlocked) continue;
       this.#awaited = 'pong';
       output.send({ type: 'ping' });
