@@ -27,7 +27,8 @@ const SEARCH = { index: 'byText', where: { words: 'cra', labels: { in: ['bug', '
 it.each([false, true])(
   'keeps a search with relations and its totals live (sleeps: %s)',
   async (sleeps) => {
-    const world = await startBoard(app);
+    // A server with peers never sleeps.
+    const world = await startBoard(app, sleeps ? { sharesPartitions: false } : {});
     const server = () => world.servers[0]!.server!.room('team');
     const page = new ClientPage(world, 'ann');
     const node = world.servers[0]!.server!;

@@ -40,7 +40,12 @@ describe.each([
   ['a timeline without its topic', { book, essays }, (room: Room) => room.timeline(chat)],
 ])('%s', (_, deployed, open) => {
   it.each(['erased author', 'deleted room'])('loses the records of the %s', async (what) => {
-    const { world, run, server, restart } = await startAttachments(appOf({ book, chat, essays }));
+    // The server sleeps before the deletion, which one with peers never does.
+    const layout = what === 'deleted room' ? { sharesPartitions: false } : {};
+    const { world, run, server, restart } = await startAttachments(
+      appOf({ book, chat, essays }),
+      layout,
+    );
     const [pupil, parent] = [new ClientPage(world, 'pupil'), new ClientPage(world, 'parent')];
     const room = pupil.front().room(ROOM);
     const snapshot = watched<{ error?: unknown }>(open(parent.front().room(ROOM)));

@@ -274,9 +274,11 @@ describe('a write under a view', () => {
   it('keeps the hidden fields, and cannot name them', async () => {
     const { write, rows, asked } = await start();
     expect(await write('', 'a', { owner: 'tom', paid: 1 })).toBe('ok');
-    expect(asked).toMatchObject([
-      { value: { price: PRICE }, previous: { value: { price: PRICE } } },
-    ]);
+    // With peers, the wait for the page's positions begins only with this write.
+    expect(asked.at(-1)).toMatchObject({
+      value: { price: PRICE },
+      previous: { value: { price: PRICE } },
+    });
     expect(await write('', 'a', { paid: 2 }, { removed: [] })).toBe('ok');
     const named = 'NotAllowed: you may not write the field "price"';
     expect(await write('', 'a', { owner: 'tom', price: PRICE })).toBe(named);

@@ -319,7 +319,7 @@ export async function compareWithLoops(setup: Setup, { options, expected }: Case
       await world.result(server.recheck({ user: 'ann' }));
     },
     async sleep() {
-      if (setup.hasPeers) return;
+      if (world.servers[0]!.sharing !== undefined) return;
       await world.wait(6000);
       const pages = [...(await world.result(server.suspension.suspend()))];
       expect(pages).toHaveLength(1);
