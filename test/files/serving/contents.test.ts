@@ -160,7 +160,13 @@ it('completes an upload whose server has died at any call of the store', async (
   }
 });
 
-const RACERS = ['a rival', 'an erasure', 'a removal', 'a removal that is undone'] as const;
+const RACERS = [
+  'a rival',
+  'an erasure',
+  'a removal',
+  'a removal that is undone',
+  'an import',
+] as const;
 it.each(RACERS)('races with %s', async (other) => {
   const prepared = start();
   await prepared.contents.append(ROOM, file, 0, bodyOf(bytes.subarray(0, 4 * MIB + 1)));
@@ -180,6 +186,11 @@ it.each(RACERS)('races with %s', async (other) => {
       if (other === 'a rival') return resume(slow, wrong);
       for (let turns = random.uint32() % 300; turns > 0; turns--) await turn();
       if (other === 'an erasure') return slow.erase(ROOM, file.id);
+      if (other === 'an import') {
+        await slow.erase(ROOM, file.id);
+        await slow.forgetErasure(ROOM, file.id);
+        return resume(slow);
+      }
       const retirement = await slow.retire(ROOM, file.id);
       await (other === 'a removal' ? retirement.finish() : retirement.undo());
     };

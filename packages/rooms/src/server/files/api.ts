@@ -137,4 +137,6 @@ export interface FileContents {
   reinstate(room: string, id: string): Promise<void>;
   /** Like `reinstate`, but also for a file whose retired manifest a full store could not take. */
   recover(room: string, file: FileRef): Promise<void>;
+  /** Makes a file that is 'gone' pending, so that it can be stored again. */
+  forgetErasure(room: string, id: string): Promise<void>;
 }

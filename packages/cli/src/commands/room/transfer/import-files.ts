@@ -89,7 +89,7 @@ function filesOf(
 async function store(contents: FileContents, { room, file }: Wanted, path: string): Promise<void> {
   const state = await contents.stateOf(room, file);
   // An import brings back the records of a deleted room, and so its files.
-  if (state.status === 'gone') await contents.remove(room, file.id);
+  if (state.status === 'gone') await contents.forgetErasure(room, file.id);
   const start = state.status === 'pending' ? state.offset : 0;
   const body = createReadStream(path, { start });
   const { status } = await contents.append(room, file, start, body).finally(() => body.destroy());

@@ -7,7 +7,7 @@ import { Turns } from '../../users/turns.ts';
 import type { FileContents } from '../api.ts';
 import { readChecked, type BlockChecks } from './checked-read.ts';
 import { FileError, fileIsGone, isFull } from './errors.ts';
-import { FileFolder, type Standing } from './file-folder.ts';
+import { FileFolder, isMark, type Standing } from './file-folder.ts';
 import {
   GONE,
   PART_BYTES,
@@ -124,6 +124,12 @@ export function createFileContents(options: FileContentsOptions): FileContents {
     retire: async (room, id) => retire(folderOf(room, id)),
     reinstate: async (room, id) => reinstate(folderOf(room, id)),
     recover: async (room, file) => recover(folderOf(room, file.id), file),
+    async forgetErasure(room, id) {
+      const folder = folderOf(room, id);
+      if (!(await folder.isGone())) return;
+      await folder.deleteBytes();
+      await folder.delete((await folder.entries()).filter(isMark));
+    },
   };
 }
 

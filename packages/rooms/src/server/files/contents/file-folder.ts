@@ -71,6 +71,8 @@ export class FileFolder {
       await this.#delete(names.filter(isManifest));
       await this.#delete(names.filter((name) => !isManifest(name)));
     }
+    // An upload that has found its parts a moment ago would leave its manifest.
+    await this.#delete((await this.#names()).filter(isManifest));
   }
 
   async #names(): Promise<readonly string[]> {
