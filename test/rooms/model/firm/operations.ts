@@ -108,8 +108,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const change = changeByPage(random, id * BURST_MAX, device.shown());
       if (!change || !isKnown) return undefined;
       if (device.isEarlier && ['complete', 'visit'].includes(change.type)) return undefined;
-      if (device.isInDoubt && !device.isOnline) return undefined;
-      if (device.isInDoubt) await site.outlastBacklog(device);
+      if (device.isInDoubt) return undefined;
       device.outbox.push({ id, change });
       site.send();
       void (await site.world.result(write(device, change)))

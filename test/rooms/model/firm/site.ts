@@ -25,7 +25,8 @@ import {
 /** The first is always in the office. The last has the earlier client. */
 export const NAMES = ['olga', 'tim', 'tara', 'otto'];
 const QUIET_MS = 2500;
-const BACKLOG_MS = 10_000;
+/** After a restore, the server takes 5 seconds to repair the earlier client's copy, and refuses its writes for 5 more. */
+const BACKLOG_MS = 15_000;
 
 export class Site {
   readonly world: RoomsWorld;
@@ -114,25 +115,18 @@ export class Site {
       online.every(
         ({ front }) => front.getSnapshot().connection === 'online' && !front.getSnapshot().pending,
       );
+    const quietMs = online.some(({ isInDoubt }) => isInDoubt) ? BACKLOG_MS : QUIET_MS;
     for (let before; before !== dials() || !isDone();) {
       await this.world.until(isDone);
       before = dials();
-      await this.world.wait(QUIET_MS);
+      await this.world.wait(quietMs);
     }
     for (const device of online) {
       device.isCutOff = false;
+      device.isInDoubt = false;
       device.past = device.past.filter((it) => !device.undone.has(it));
     }
     for (const device of this.devices) device.recent = device.isOnline ? [device.copy] : [];
-  }
-
-  /** For a page that is online. */
-  async outlastBacklog(device: Device): Promise<void> {
-    for (let dials; dials !== device.page.dialedAtMs.length;) {
-      dials = device.page.dialedAtMs.length;
-      await this.world.wait(BACKLOG_MS);
-    }
-    device.isInDoubt = false;
   }
 
   /** Returns the function that restores the product and the model. No page may write in between, because it would send that again. */
