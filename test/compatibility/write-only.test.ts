@@ -12,6 +12,10 @@ it.each([
   await withSender(folder.path, async (outbox) => {
     await expect
       .poll(() => outbox.getSnapshot().notices)
-      .toMatchObject([{ kind: 'serverWentBack', resent: [{ first: 0, last: 0 }], lost: [] }]);
+      .toMatchObject([
+        { kind: 'serverWentBack', resent: [{ first: 0, last: 0 }], lost: [] },
+        // The server gives no verdict on the batch that is sent again.
+        { kind: 'restoreUnchecked' },
+      ]);
   });
 });
