@@ -3,7 +3,7 @@
  * rows in a topic, and a view computes state from a topic's records. The page must show its own changes at once, even
  * while it is offline, and undo any change that the server refuses.
  */
-import { topic, type Topic } from '@odradek/client';
+import { Admin, topic, type Topic } from '@odradek/client';
 import { view } from '@odradek/state';
 import { topicCollection } from '@odradek/state/tanstack-db';
 import type { RefusedChange } from '@odradek/state/tanstack-db';
@@ -137,6 +137,36 @@ it('a view contains events that were published offline, and starts from its last
   expect(total.getSnapshot()).toBe(1_600);
   await pageEnvironment.brokers.restart(server);
   await bus.close();
+});
+
+it('a view contains sent events offline, although this browser has no copy of them yet', async () => {
+  const visits = topic<string, number>('visits', { keep: 'forever' });
+  const options = optionsOf(`state-${crypto.randomUUID()}`);
+  const first = await openBus({ ...options, mirror: [] });
+  for (let n = 0; n < 1_500; n++) void first.publish(visits, { value: 1 });
+  await first.flush();
+  await first.close();
+  // Nothing listens on this port.
+  await using bus = await openBus({ ...options, upstream: 'ws://127.0.0.1:2' });
+  const total = view({ bus, topic: visits, initial: 0, reduce: (sum, it) => sum + it.value });
+  await total.ready;
+  expect(total.getSnapshot()).toBe(1_500);
+  await total.close();
+});
+
+it('a view lacks sent events that the server has deleted before this browser has copied them', async () => {
+  const clicks = topic<string, number>('clicks');
+  const options = optionsOf(`state-${crypto.randomUUID()}`);
+  const first = await openBus({ ...options, mirror: [] });
+  await first.publish(clicks, { value: 1 });
+  await first.flush();
+  await new Admin(first.server!).deleteRecords([{ topic: clicks.name, partition: 0, offset: 1 }]);
+  await first.close();
+  await using bus = await openBus(options);
+  const total = view({ bus, topic: clicks, initial: 0, reduce: (sum, it) => sum + it.value });
+  await total.ready;
+  expect(total.getSnapshot()).toBe(0);
+  await total.close();
 });
 
 describe('after a reload without the server', () => {

@@ -4,7 +4,7 @@
  *
  * If a web page uses a topic on a server, both layers are stored in the browser, so reading also works offline. The
  * lower layer comes from a local copy of the topic. The changes in the upper layer are kept in the outbox (a log that
- * all tabs share) until the server has received them.
+ * all tabs share) until the local copy has them.
  */
 import type {
   ConsumerRecord,
@@ -13,7 +13,7 @@ import type {
   OutgoingMessage,
   Topic,
 } from '@odradek/client';
-import type { BacklogListener, Fate, OutboxEntry } from '@odradek/client/outbox';
+import type { BacklogListener, Fate, OutboxEntry, SentFate } from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
 import { asError } from '@odradek/client/errors';
 import { watchCopy } from './copy-watch.ts';
@@ -69,7 +69,13 @@ export class LayeredTopic<K, V> {
   readonly #abort = new AbortController();
   /** The positions behind the messages that were passed on, by partition. */
   #passedOn: OffsetAndEpoch[];
+  /** The local numbers of changes that were passed on, although the outbox has no answer for them yet. */
+  readonly #arrived = new Set<number>();
   #unwatch: (() => void) | undefined;
+  /** Resolves when the upper layer has the changes that were in the outbox at the start. */
+  readonly #watched: Promise<void>;
+  /** Set while those changes are added. A view applies all changes again for each `changed`, so it gets only one. */
+  #isFilling = false;
   /** Resolves when the topic exists. */
   #existing: Promise<unknown> | undefined;
   /** Numbers the changes on a bus without an outbox. */
@@ -112,7 +118,7 @@ export class LayeredTopic<K, V> {
     // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.
     let isEndMeaningful = !isCopy || from !== undefined;
     let isRefused = false;
-    watched.catch(failed);
+    this.#watched = watched.catch(failed);
     this.#follower = new TopicFollower(
       bus,
       topic.name,
@@ -125,11 +131,14 @@ export class LayeredTopic<K, V> {
         received: (records) => this.#received(records),
         restarted: () => {
           this.#passedOn = [];
+          this.#arrived.clear();
           events.restarted();
           events.unsentRemoved(this.unsent.removeStored(() => Infinity));
           events.changed();
         },
-        caughtUp() {
+        caughtUp: (reached) => {
+          // Retention or compaction may have removed a change before the copy could get it.
+          this.#removed(this.unsent.removeStored(reached));
           if (isEndMeaningful) ready();
         },
         failed,
@@ -155,6 +164,11 @@ export class LayeredTopic<K, V> {
   get position(): TopicPosition | undefined {
     const { topicId } = this.#follower;
     return topicId === undefined ? undefined : { topicId, partitions: [...this.#passedOn] };
+  }
+
+  /** Whether a change before `position` is still pending. A reader that began there would get it again from the outbox. */
+  get hasPassedPending(): boolean {
+    return this.#arrived.size > 0;
   }
 
   /**
@@ -199,16 +213,18 @@ export class LayeredTopic<K, V> {
     const topic = { ...this.#topic, value: { ...this.#topic.value, encode: () => change.bytes! } };
     if (outbox !== undefined && hasServer(this.#bus, topic.name)) {
       const { localOffset } = await this.#bus.publish!(topic, outgoing);
+      await this.#watched;
       await this.#applying;
       // The server may have answered already.
       const fate = outbox.fateOf({ localOffset });
+      if (fate?.state === 'sent' && this.#wasPassedOn(fate)) return;
       this.#add(localOffset, change);
       if (fate !== undefined) this.#settled(localOffset, fate);
       return;
     }
     await this.#ensureTopic();
     const { partition, offset } = await this.#bus.send(topic, outgoing);
-    if (offset < this.#nextOffset(partition)) return;
+    if (this.#wasPassedOn({ partition, offset })) return;
     this.#lastNumber += 1;
     this.#add(this.#lastNumber, change);
     this.unsent.stored(this.#lastNumber, partition, offset);
@@ -248,9 +264,27 @@ export class LayeredTopic<K, V> {
     const listener: BacklogListener = {
       appended: (entry) => this.#inOrder(() => this.#appended(entry)),
       settled: (local, fate) => this.#inOrder(() => this.#settled(local, fate)),
-      cleared: () => this.#inOrder(() => this.#removed(this.unsent.clear())),
+      cleared: () =>
+        this.#inOrder(() => {
+          this.#arrived.clear();
+          this.#removed(this.unsent.clear());
+        }),
+      copy: {
+        lacks: (entry, fate) => this.#inOrder(() => this.#appended(entry, fate)),
+        lacksMore: () =>
+          report(
+            `the state of ${this.#topic.name} lacks some changes of this browser`,
+            'the server has them, and they appear when the copy has caught up',
+          ),
+        doubted: () => this.#inOrder(() => this.#removed(this.unsent.removeStored(() => Infinity))),
+      },
     };
-    const unwatch = await outbox.watch(this.#topic.name, listener);
+    this.#isFilling = true;
+    const unwatch = await outbox.watch(this.#topic.name, listener).finally(async () => {
+      await this.#applying;
+      this.#isFilling = false;
+    });
+    if (this.unsent.size > 0 && !this.#abort.signal.aborted) this.#events.changed();
     if (this.#abort.signal.aborted) unwatch();
     else this.#unwatch = unwatch;
     void this.#reportRefused().catch(
@@ -280,8 +314,12 @@ export class LayeredTopic<K, V> {
         }
   }
 
-  #appended({ localOffset, record }: OutboxEntry): Promise<void> | void {
-    const add = (change: Decoded<K, V>): void => this.#add(localOffset, change);
+  #appended({ localOffset, record }: OutboxEntry, sent?: SentFate): Promise<void> | void {
+    const add = (change: Decoded<K, V>): void => {
+      if (sent && this.#wasPassedOn(sent)) return;
+      this.#add(localOffset, change);
+      if (sent) this.unsent.stored(localOffset, sent.partition, sent.offset);
+    };
     const invalid = (error: unknown): void => this.#events.invalid(error);
     try {
       const decoded = this.#decode(record);
@@ -302,12 +340,14 @@ export class LayeredTopic<K, V> {
   }
 
   #add(local: number, change: Decoded<K, V>): void {
-    if (this.#abort.signal.aborted || !this.unsent.add(local, change.message)) return;
+    if (this.#abort.signal.aborted || this.#arrived.has(local)) return;
+    if (!this.unsent.add(local, change.message)) return;
     this.#events.unsentAdded(local, change);
-    this.#events.changed();
+    if (!this.#isFilling) this.#events.changed();
   }
 
   #settled(local: number, fate: Fate): void {
+    if (fate.state !== 'pending') this.#arrived.delete(local);
     if (fate.state === 'sent') {
       this.unsent.stored(local, fate.partition, fate.offset);
       this.#removed(this.#takeStored());
@@ -331,9 +371,26 @@ export class LayeredTopic<K, V> {
     const last = records.at(-1);
     if (this.#abort.signal.aborted || last === undefined) return;
     this.#passedOn[last.partition] = { offset: last.offset + 1, leaderEpoch: last.leaderEpoch };
+    const arrived = this.#takeArrived(records);
     this.#events.received(messages);
-    this.#events.unsentRemoved(this.#takeStored());
+    this.#events.unsentRemoved([...arrived, ...this.#takeStored()]);
     this.#events.changed();
+  }
+
+  #takeArrived(records: readonly ConsumerRecord[]): readonly Numbered<K, V>[] {
+    const taken: Numbered<K, V>[] = [];
+    for (const record of records) {
+      const local = this.#bus.outbox?.pendingAt?.(record);
+      if (local === undefined) continue;
+      this.#arrived.add(local);
+      const message = this.unsent.remove(local);
+      if (message !== undefined) taken.push([local, message]);
+    }
+    return taken;
+  }
+
+  #wasPassedOn({ partition, offset }: Pick<SentFate, 'partition' | 'offset'>): boolean {
+    return offset < this.#nextOffset(partition);
   }
 
   #takeStored(): readonly Numbered<K, V>[] {

@@ -62,7 +62,7 @@ export interface CopyStatus {
 }
 
 export type StateOutbox = Pick<Outbox, 'fateOf' | 'watch'> &
-  Partial<Pick<Outbox, 'discard' | 'refused' | 'resend'>>;
+  Partial<Pick<Outbox, 'discard' | 'pendingAt' | 'refused' | 'resend'>>;
 
 /** Whether the records of the topic go to the server. Otherwise they stay on the broker that the bus is connected to. */
 export const hasServer = (bus: StateBus, topic: string): boolean =>

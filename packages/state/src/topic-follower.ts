@@ -22,8 +22,8 @@ export interface FollowerEvents {
   received(records: readonly ConsumerRecord[]): Promise<void> | void;
   /** All earlier records are void. All records of the topic follow. */
   restarted(): void;
-  /** Everything was received that the log contained when it was opened. */
-  caughtUp(): void;
+  /** Everything was received that the log contained when it was opened, and all records before `reached`. */
+  caughtUp(reached: (partition: number) => number): void;
   /** The broker refuses to serve the topic, or the bus is closed. `caughtUp` follows if that changes. */
   failed(error: Error): void;
 }
@@ -88,10 +88,10 @@ export class TopicFollower implements Follower {
     await this.#events.received(records.filter((record) => record.offset >= next));
   }
 
-  caughtUp(): void {
+  caughtUp(reached: (partition: number) => number): void {
     if (this.#isCaughtUp) return;
     this.#isCaughtUp = true;
-    this.#events.caughtUp();
+    this.#events.caughtUp(reached);
   }
 
   restart(): void {

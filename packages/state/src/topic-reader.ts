@@ -22,8 +22,8 @@ export interface Follower {
   position(partition: number): OffsetAndEpoch | undefined;
   /** Records of one partition, in order. The follower may have some of them already. */
   take(records: readonly ConsumerRecord[]): Promise<void>;
-  /** The follower has everything that the log contained when it was opened. */
-  caughtUp(): void;
+  /** The follower has everything that the log contained when it was opened, and all records before `reached`. */
+  caughtUp(reached: (partition: number) => number): void;
   /** All earlier records are void. All records of the topic follow. */
   restart(): void;
   /** The broker refuses to serve the topic, and the reader tries again later. Or the bus is closed. */
@@ -166,16 +166,17 @@ export class TopicReader {
 
   /** Tells the followers that have reached the ends of all partitions, and counts the others. */
   #countBehind(consumer: Consumer, ends: ReadonlyMap<number, number>): number {
+    const reached = (partition: number): number =>
+      consumer.position({ topic: this.#topic, partition }) ?? 0;
     let count = 0;
     for (const follower of this.#followers) {
       const isBehind = [...ends].some(([partition, end]) => {
         const which = { topic: this.#topic, partition };
         if (follower.wantsStoredOnly && consumer.lag(which) === 0) return false;
-        const read = consumer.position(which) ?? 0;
-        return Math.max(read, follower.position(partition)?.offset ?? 0) < end;
+        return Math.max(reached(partition), follower.position(partition)?.offset ?? 0) < end;
       });
       if (isBehind) count += 1;
-      else follower.caughtUp();
+      else follower.caughtUp(reached);
     }
     return count;
   }

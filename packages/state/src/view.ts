@@ -237,7 +237,8 @@ class TopicView<K, V, State> implements View<State>, AsyncDisposable {
             if ('error' in event) this.#invalid(asError(event.error));
             else this.#stored = this.#after(this.#stored, event.message);
           this.#events += events.length;
-          if (this.#events >= EVENTS_PER_SNAPSHOT) this.#store(layers.position, nowMs());
+          if (this.#events >= EVENTS_PER_SNAPSHOT && !layers.hasPassedPending)
+            this.#store(layers.position, nowMs());
         },
         restarted: () => {
           this.#stored = initial;

@@ -108,7 +108,7 @@ function checkPartition(
 }
 
 /** Asks each leader for the partitions that it leads. Looks up unknown leaders first. */
-async function eachLeader<T extends TopicPartition>(
+export async function eachLeader<T extends TopicPartition>(
   cluster: Cluster,
   partitions: readonly T[],
   ask: (nodeId: number, led: readonly T[]) => Promise<void>,

@@ -4,17 +4,19 @@
  */
 import { AbortSource } from '../support/abort-source.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { listOffsets } from '../cluster/list-offsets.ts';
 import { readTopic } from '../reader/reader.ts';
 import type { ReadRecord } from '../reader/read-options.ts';
 import { pause } from '../errors/retry.ts';
+import { tellEarlier } from './backlog-listener.ts';
+import type { BacklogListener, CopyListener } from './backlog-listener.ts';
 import { toEntry } from './entry.ts';
-import type { OutboxEntry } from './entry.ts';
 import { Fates, fatesIn } from './fates.ts';
 import type { Fate } from './fates.ts';
 import { latestOf, readJournal, toJournalRecord } from './journal.ts';
 import type { JournalSource } from './journal.ts';
-import { EMPTY_LEDGER } from './ledger.ts';
+import { EMPTY_LEDGER, isLossOf } from './ledger.ts';
 import type { Ledger } from './ledger.ts';
 import { latestNotices } from './notice.ts';
 import type { Notice } from './notice.ts';
@@ -36,15 +38,7 @@ export interface BacklogSnapshot {
   readonly notices: readonly Notice[];
 }
 
-/** Is told about the records of one topic that wait for the server. */
-export interface BacklogListener {
-  /** A record waits. It is called once for each record, in the order of their local offsets. */
-  appended(entry: OutboxEntry): void;
-  /** The record was sent or refused. It is also called for records of other topics. */
-  settled(localOffset: number, fate: Fate): void;
-  /** The storage was cleared, so all records that waited are lost. */
-  cleared(): void;
-}
+type Watcher = Omit<BacklogListener, 'copy'> & Omit<CopyListener, 'lacksMore'>;
 
 interface Waiting {
   readonly sizeBytes: number;
@@ -76,7 +70,7 @@ export class Backlog {
   #reading = new AbortSource();
   readonly #changed: () => void;
   readonly #cutOff: () => void;
-  readonly #listeners = new Map<BacklogListener, string>();
+  readonly #listeners = new Map<Watcher, string>();
   /** The records that come after the sender's position, and those that the sender must send again. By local offset. */
   readonly #pending = new Map<number, Waiting>();
   #fates = new Fates();
@@ -100,6 +94,8 @@ export class Backlog {
   /** Entries are lost if they were appended at this moment or earlier (see `moment`). */
   #lostAfter = -1;
   #unsubscribe: () => void = () => {};
+  /** Resolves when the results of earlier entries are loaded. */
+  #recalling: Promise<void> | undefined;
 
   /** @param cutOff - is called when `local` was closed, and must close this backlog */
   constructor(local: Cluster, topics: OutboxTopics, changed: () => void, cutOff: () => void) {
@@ -132,7 +128,7 @@ export class Backlog {
     await this.#follow(entries, from, await this.#offset(entries, LATEST), (record) =>
       this.#appended(record),
     );
-    void this.#recall(journal, startOffset, journalFrom);
+    this.#recalling = this.#recall(journal, startOffset, journalFrom);
   }
 
   snapshot(): BacklogSnapshot {
@@ -166,6 +162,15 @@ export class Backlog {
     return this.#fates.get(local);
   }
 
+  /** See `Outbox.pendingAt`. The sender writes its plan to the journal before it sends a batch. */
+  pendingAt({ topic, partition, offset, batch }: ConsumerRecord): number | undefined {
+    const { plan, identity } = this.#ledger;
+    if (plan === null || identity?.producerId !== batch.producerId) return undefined;
+    const planned = plan.batches.find((it) => it.topic === topic && it.partition === partition);
+    const isSame = planned?.baseSequence === batch.baseSequence && offset >= planned.upstreamEnd;
+    return isSame ? planned.locals[offset - batch.baseOffset] : undefined;
+  }
+
   /** Whether all entries before `end` are known here and have a result. */
   isSettledTo(end: number): boolean {
     if (this.#seenTo < end) return false;
@@ -180,30 +185,39 @@ export class Backlog {
   async watch(topic: string, listener: BacklogListener): Promise<() => void> {
     const later: (() => void)[] = [];
     // Records that arrive while the earlier ones are read follow after them.
-    const waiting: BacklogListener = {
+    const waiting: Watcher = {
       appended: (entry) => later.push(() => listener.appended(entry)),
       settled: (local, fate) => later.push(() => listener.settled(local, fate)),
       cleared: () => later.push(() => listener.cleared()),
+      lacks: (entry, fate) => later.push(() => listener.copy?.lacks(entry, fate)),
+      doubted: () => later.push(() => listener.copy?.doubted()),
     };
     this.#listeners.set(waiting, topic);
     try {
-      const earlier = readTopic(this.#local, {
-        topic: this.#topics.entries,
-        from: { offset: this.#firstPending() },
-        until: { offset: this.#seenTo },
+      await tellEarlier(topic, listener, {
+        local: this.#local,
+        entries: this.#topics.entries,
         signal: this.#reading,
+        ledger: this.#ledger,
+        firstPending: this.#pending.size > 0 ? this.#firstPending() : this.#seenTo,
+        until: this.#seenTo,
+        recalling: this.#recalling,
+        fateOf: (local) => this.fateOf(local),
+        start: () => this.#offset(this.#topics.entries, EARLIEST),
       });
-      if (this.#pending.size > 0)
-        for await (const records of earlier)
-          for (const entry of records.map(toEntry))
-            if (entry.topic === topic && this.#pending.has(entry.localOffset))
-              listener.appended(entry);
     } finally {
       this.#listeners.delete(waiting);
     }
     for (const call of later) call();
-    this.#listeners.set(listener, topic);
-    return () => void this.#listeners.delete(listener);
+    const watcher: Watcher = {
+      appended: (entry) => listener.appended(entry),
+      settled: (local, fate) => listener.settled(local, fate),
+      cleared: () => listener.cleared(),
+      lacks: (entry, fate) => listener.copy?.lacks(entry, fate),
+      doubted: () => listener.copy?.doubted(),
+    };
+    this.#listeners.set(watcher, topic);
+    return () => void this.#listeners.delete(watcher);
   }
 
   /** Returns the local offset after the last entry, from all tabs. */
@@ -226,7 +240,12 @@ export class Backlog {
     const entry = toEntry(record);
     const { localOffset, sizeBytes, record: of } = entry;
     this.#seenTo = localOffset + 1;
-    if (localOffset < position && !again.includes(localOffset)) return;
+    if (localOffset < position && !again.includes(localOffset)) {
+      const fate = this.#fates.get(localOffset);
+      for (const [watcher, topic] of this.#listeners)
+        if (topic === entry.topic && fate?.state === 'sent') watcher.lacks(entry, fate);
+      return;
+    }
     this.#pending.set(localOffset, { sizeBytes, timestampMs: of.timestampMs });
     this.#pendingBytes += sizeBytes;
     for (const [listener, topic] of this.#listeners)
@@ -238,6 +257,8 @@ export class Backlog {
     if (journal === undefined) return;
     this.#ledger = journal.ledger;
     this.#notices = latestNotices([...this.#notices, ...journal.notices]);
+    for (const [watcher, topic] of this.#listeners)
+      if (journal.events.some((event) => isLossOf(event, topic))) watcher.doubted();
     for (const [local, fate] of fatesIn(journal)) this.#settled(local, fate);
     // The server has lost these records, so they are pending again. Their sizes are not known any more.
     for (const local of journal.ledger.again) {

@@ -23,7 +23,7 @@ export type Fate =
   | { readonly state: 'refused'; readonly errorName: string; readonly reason: string };
 
 /** How many results are remembered. The oldest are forgotten first. */
-const FATES_MAX = 100_000;
+export const FATES_MAX = 100_000;
 
 /** The results that a record of the journal contains, by local offset. */
 export function* fatesIn({

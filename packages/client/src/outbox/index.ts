@@ -1,4 +1,5 @@
-export type { BacklogListener, BacklogSnapshot } from './backlog.ts';
+export type { BacklogListener, CopyListener } from './backlog-listener.ts';
+export type { BacklogSnapshot } from './backlog.ts';
 export type { OutboxEntry } from './entry.ts';
 export type { Fate } from './fates.ts';
 export type { Notice, NoticeKind, RecordRange } from './notice.ts';
@@ -8,4 +9,5 @@ export { OutboxSender } from './outbox-sender.ts';
 export type { OutboxSenderOptions } from './outbox-sender.ts';
 export { OtherCluster } from './planner.ts';
 export { SenderFenced } from './journal.ts';
+export type { SentFate } from './uncopied.ts';
 export type { RefusedLetter } from './refused.ts';

@@ -178,7 +178,14 @@ export const partitionOf = (
   partition: number,
 ): KnownPartition | undefined => ledger.topics[topic]?.partitions[partition];
 
-/** Entries below this offset can be deleted. */
+/** Whether the event tells that the server may lack records that it had acknowledged for this topic. */
+export const isLossOf = (event: JournalEvent, topic: string): boolean =>
+  (event.type === 'topic.seen' ||
+    event.type === 'topic.missing' ||
+    event.type === 'server.wentBack') &&
+  event.topic === topic;
+
+/** The sender needs no entries below this offset. */
 export const heldFrom = ({ position, again, kept }: Ledger): number =>
   Math.min(position, again[0] ?? position, ...kept.map(({ locals }) => locals[0] ?? position));
 

@@ -37,6 +37,7 @@ import { ServerClock } from './server-clock.ts';
 import { ServerLog } from './server-log.ts';
 import { OUTBOX_PARTITION, ensureOutboxTopics, outboxTopics } from './topics.ts';
 import type { OutboxTopics } from './topics.ts';
+import { UNCOPIED_MAX, Uncopied } from './uncopied.ts';
 import { Upstream } from './upstream.ts';
 
 /** The options of a sender. */
@@ -224,7 +225,6 @@ export class OutboxSender {
   async #recover(): Promise<boolean> {
     await ensureOutboxTopics(this.#local, this.topics);
     this.#ledger = await this.#journal.recover();
-    this.#trimmedTo = heldFrom(this.#ledger);
     const { plan } = this.#ledger;
     if (plan === null) return false;
     // It is not known which batches of the plan were sent.
@@ -424,12 +424,26 @@ export class OutboxSender {
   }
 
   async #trim(): Promise<void> {
-    const offset = heldFrom(this.#ledger);
+    const unneededTo = heldFrom(this.#ledger);
+    if (unneededTo - this.#trimmedTo < TRIM_ENTRIES) return;
+    const copiedTo = Math.max(await this.#firstUncopied(), unneededTo - UNCOPIED_MAX);
+    const offset = Math.min(unneededTo, copiedTo);
     if (offset - this.#trimmedTo < TRIM_ENTRIES) return;
     checkDeletion(this.#ledger, offset);
     const { entries: topic } = this.topics;
     await deleteRecords(this.#local, [{ topic, partition: OUTBOX_PARTITION, offset }]);
     this.#trimmedTo = offset;
+  }
+
+  /** Asks only about topics of which the sender no longer needs some entries. */
+  async #firstUncopied(): Promise<number> {
+    const { older = [] } = this.#ledger;
+    const topics = older.filter(({ last }) => last >= this.#trimmedTo).map(({ topic }) => topic);
+    const copied = [...new Set(topics)].filter(
+      (topic) => this.#local.isMirrored?.(topic) === true && !this.#upstream.isWriteOnly(topic),
+    );
+    const all = await Promise.all(copied.map((it) => Uncopied.of(this.#local, this.#ledger, it)));
+    return Math.min(...all.map(({ first }) => first));
   }
 
   #sendEvent(event: Parameters<Actor<typeof outboxSenderMachine>['send']>[0]): void {

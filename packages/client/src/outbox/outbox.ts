@@ -7,6 +7,7 @@ import { asyncDispose, type AbortSignalLike } from '@odradek/ports';
 import { checkOptions, rejectBadOptions, type OptionTable } from '@odradek/ports/options';
 import { OF_TOPIC, type TopicSettings } from '../bus/topic-settings.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import type { ConsumerRecord } from '../consumer/fetched.ts';
 import { ClientClosed } from '../errors/errors.ts';
 import { Producer } from '../producer/producer.ts';
 import { RECORD_OPTIONS, type ProducerRecord } from '../producer/producer-options.ts';
@@ -14,7 +15,8 @@ import { readTopic } from '../reader/reader.ts';
 import { abortable, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
 import { Backlog } from './backlog.ts';
-import type { BacklogListener, BacklogSnapshot } from './backlog.ts';
+import type { BacklogSnapshot } from './backlog.ts';
+import type { BacklogListener } from './backlog-listener.ts';
 import { toLocalRecord } from './entry.ts';
 import type { Fate } from './fates.ts';
 import { fromLetter, letterKey } from './refused.ts';
@@ -215,6 +217,14 @@ export class Outbox {
    */
   fateOf(appended: Appended): Fate | undefined {
     return this.#backlog.fateOf(appended.localOffset, this.#moments.get(appended));
+  }
+
+  /**
+   * Recognises a pending record in the server's topic, or in a copy of it, and returns its `localOffset`. A record can
+   * be there and still be pending, because the server's answer is lost or has not arrived yet.
+   */
+  pendingAt(record: ConsumerRecord): number | undefined {
+    return this.#backlog.pendingAt(record);
   }
 
   /**

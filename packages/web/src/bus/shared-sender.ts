@@ -3,6 +3,7 @@ import { AuthenticationFailed } from '@odradek/client';
 import { SenderFenced } from '@odradek/client/outbox';
 import type { OutboxSender } from '@odradek/client/outbox';
 import type { Clock } from '@odradek/ports';
+import { newMirrorsChannel } from '../mirror/selection.ts';
 import { Election } from '../tabs/election.ts';
 import { TabChannel, whenAborted } from '../tabs/tab-channel.ts';
 
@@ -81,6 +82,9 @@ export class SharedSender {
   async #send(signal: AbortSignal): Promise<void> {
     const sender = (this.#sender = this.#options.begin());
     globalThis.addEventListener('online', () => sender.reachable(), { signal });
+    // A new copy may be that of a topic which was created again. Views then must not wait for what was sent to the former one.
+    const copies = new BroadcastChannel(newMirrorsChannel(this.#options.name));
+    copies.addEventListener('message', () => sender.reachable());
     this.#report(NO_PROBLEMS);
     sender.actor.subscribe(({ value, context: { error } }) => {
       if (signal.aborted) return;
@@ -91,6 +95,7 @@ export class SharedSender {
         this.#report({ stalled, unauthenticated });
     });
     await whenAborted(signal);
+    copies.close();
     this.#sender = undefined;
     await sender.close();
   }

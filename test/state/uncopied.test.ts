@@ -1,0 +1,179 @@
+/**
+ * Tests views and collections whose own changes the server has, while the local copy of the topic does not have them yet.
+ * The local broker runs in this process, and a test can pause its mirror.
+ */
+import { createCollection } from '@tanstack/db';
+import { Admin, Bus, Producer, listOffsets, topic } from '@odradek/client';
+import { Outbox, OutboxSender } from '@odradek/client/outbox';
+import { view } from '@odradek/state';
+import { topicCollection } from '@odradek/state/tanstack-db';
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { UNCOPIED_MAX } from '../../packages/client/src/outbox/uncopied.ts';
+import { OutboxSetup, text } from '../outbox/outbox-setup.ts';
+import { startMirroring } from '../support/mirroring-broker.ts';
+
+const sales = topic<string, number>('sales');
+const EARLIEST = -2;
+
+async function start(partitions = 1) {
+  const setup = await OutboxSetup.start();
+  onTestFinished(() => setup[Symbol.asyncDispose]());
+  const server = setup.serverCluster();
+  const admin = new Admin(server);
+  await admin.createTopic({ name: sales.name, partitions });
+  const here = await startMirroring([{ host: '127.0.0.1', port: setup.proxy.port }], [sales.name]);
+  onTestFinished(() => here[Symbol.asyncDispose]());
+  const local = Object.assign(here.cluster, { isMirrored: (name: string) => name === sales.name });
+  const sender = new OutboxSender(local, server, { retry: { backoffMs: 20, backoffMaxMs: 100 } });
+  onTestFinished(() => sender.close());
+  const first = await Outbox.open(local);
+  onTestFinished(() => first.close());
+  const copied = () => here.mirror.getSnapshot().topics[0]?.lag === 0;
+  await expect.poll(copied).toBe(true);
+
+  /** Sends `count` records with the value 1, in rounds of 500. */
+  async function send(count: number): Promise<void> {
+    for (let done = 0; done < count; done += 500) {
+      const round = Array.from({ length: Math.min(500, count - done) }, (_, at) =>
+        first.append(sales.name, { key: text(`k${done + at}`), value: text('1') }),
+      );
+      await Promise.all(round);
+      await first.flush();
+    }
+  }
+
+  /** The bus of a page that is loaded now, and whose copy cannot catch up. */
+  async function load() {
+    const outbox = await Outbox.open(local);
+    onTestFinished(() => outbox.close());
+    const bus = new Bus(local, {});
+    return {
+      cluster: local,
+      admin: bus.admin,
+      newConsumer: bus.newConsumer.bind(bus),
+      send: bus.send.bind(bus),
+      outbox,
+      mirrored: async () => false,
+    };
+  }
+
+  async function sum() {
+    const total = view({ bus: load(), topic: sales, initial: 0, reduce: (n, it) => n + it.value });
+    onTestFinished(() => total.close());
+    const shown: number[] = [];
+    total.subscribe(() => shown.push(total.getSnapshot()));
+    await total.ready;
+    return { total, shown };
+  }
+
+  const outboxStart = async () =>
+    (await listOffsets(local, first.topics.entries, [0], EARLIEST)).get(0)!;
+  const untilCopied = () => here.untilEqual(server, sales.name);
+  const pause = (isPaused: boolean) => here.mirror.setRoom(!isPaused);
+  return { setup, server, admin, first, sender, send, load, sum, outboxStart, untilCopied, pause };
+}
+
+it.each([
+  [7, 1],
+  [7, 3],
+  [3_500, 1],
+  [3_500, 3],
+])(
+  'a new view has %i sent records that the copy of %i partitions lacks, once',
+  async (count, partitions) => {
+    const { send, sum, untilCopied, pause } = await start(partitions);
+    await send(20);
+    await untilCopied();
+    await expect.poll((await sum()).total.getSnapshot).toBe(20);
+    pause(true);
+    await send(count);
+    const { total, shown } = await sum();
+    expect(total.getSnapshot()).toBe(20 + count);
+    expect(shown.length).toBeLessThan(10);
+
+    pause(false);
+    await untilCopied();
+    await send(1);
+    await expect.poll(total.getSnapshot).toBe(21 + count);
+    expect(Math.max(...shown)).toBe(21 + count);
+  },
+);
+
+it('a new collection has the latest of the sent and the pending changes of a row', async () => {
+  const { first, sender, load, pause } = await start();
+  const write = (id: string, n: number) =>
+    first.append(sales.name, { key: text(id), value: text(JSON.stringify({ id, n })) });
+  pause(true);
+  await Promise.all([write('a', 1), write('b', 1), write('a', 2)]);
+  await first.flush();
+  await sender.close();
+  await write('b', 2);
+  const getKey = ({ id }: { id: string; n: number }) => id;
+  const rows = createCollection(topicCollection({ bus: load(), topic: sales.name, getKey }));
+  onTestFinished(() => rows.cleanup());
+  const all = await rows.toArrayWhenReady();
+  expect(all.map(({ id, n }) => `${id}${n}`).toSorted()).toEqual(['a2', 'b2']);
+});
+
+it('the outbox deletes sent records when the copy has them', async () => {
+  const { send, outboxStart, untilCopied, pause } = await start();
+  pause(true);
+  await send(3_000);
+  expect(await outboxStart()).toBe(0);
+  pause(false);
+  await untilCopied();
+  await send(1);
+  await expect.poll(outboxStart).toBeGreaterThanOrEqual(2_000);
+});
+
+it('the outbox keeps a limited number for a copy that stands still, and a view reports the rest', async () => {
+  const { send, sum, outboxStart, pause } = await start();
+  const report = vi.spyOn(console, 'error').mockImplementation(() => {});
+  onTestFinished(() => report.mockRestore());
+  pause(true);
+  await send(UNCOPIED_MAX + 2_200);
+  await expect.poll(outboxStart).toBeGreaterThanOrEqual(1_000);
+  const { total } = await sum();
+  expect(total.getSnapshot()).toBeGreaterThanOrEqual(UNCOPIED_MAX);
+  expect(report.mock.calls.join()).toContain('sales lacks some changes of this browser');
+});
+
+it('a view drops sent records when the server has lost their topic', async () => {
+  const { admin, sender, send, sum, pause } = await start();
+  pause(true);
+  await send(5);
+  const { total } = await sum();
+  expect(total.getSnapshot()).toBe(5);
+  await admin.deleteTopic(sales.name);
+  sender.reachable();
+  await expect.poll(total.getSnapshot).toBe(0);
+  expect((await sum()).total.getSnapshot()).toBe(0);
+});
+
+it('a view has a record once that the copy has got, while the answer to the sender is held up', async () => {
+  const { setup, first, server, sum, untilCopied } = await start();
+  const before = await sum();
+  const ask = server.ask.bind(server);
+  let release!: () => void;
+  const released = new Promise<void>((resolve) => (release = resolve));
+  server.ask = async (node, api, body, options) => {
+    const answer = await ask(node, api, body, options);
+    if (api.request.info.name === 'ProduceRequest') await released;
+    return answer;
+  };
+  await first.append(sales.name, { value: text('1') });
+  await expect.poll(before.total.getSnapshot).toBe(1);
+  await untilCopied();
+  await using other = new Producer(setup.serverCluster());
+  await other.send(sales.name, { value: text('100') });
+  await expect.poll(before.total.getSnapshot).toBeGreaterThan(100);
+  const after = await sum();
+  await expect.poll(after.total.getSnapshot).toBeGreaterThan(100);
+  expect(first.getSnapshot().pending).toBe(1);
+  expect([before.total.getSnapshot(), after.total.getSnapshot()]).toEqual([101, 101]);
+
+  release();
+  await first.flush();
+  await first.append(sales.name, { value: text('1000') });
+  for (const { total } of [before, after]) await expect.poll(total.getSnapshot).toBe(1_101);
+});
