@@ -1,7 +1,7 @@
 /** Two tabs with a slow storage load a large room while money moves in it, and everything fails now and then. */
 import { seeds } from '@odradek/ports/testing';
 import { mutation } from '@odradek/rooms';
-import type { FrontRoom } from '@odradek/rooms/client';
+import type { FrontRoom, Rows, RowsSnapshot } from '@odradek/rooms/client';
 import { expect, it } from 'vitest';
 import { SeededRandom } from '../seeded-random.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
@@ -36,7 +36,51 @@ const textOf = (rows: Iterable<Account>): string =>
     .sort()
     .join();
 
-it.each(seeds(1))('each snapshot has the right sum, and each note once (seed %i)', async (seed) => {
+/** One snapshot of the accounts. */
+interface Shown {
+  readonly sum: number;
+  readonly isComplete: boolean;
+  /** By key, without those that a pending write changes. */
+  readonly offsets: ReadonlyMap<string, number>;
+  /** It includes the keys whose rows a pending write deletes. */
+  readonly pending: ReadonlySet<string>;
+}
+
+/** Adds each snapshot to `shown`, except the empty ones of a store that is still loading. */
+function noteSnapshots(store: Rows<{ readonly n: number }>, shown: Shown[]): void {
+  store.subscribe(() => {
+    const { rows, completeAtMs } = store.getSnapshot();
+    if (rows.size === 0 && completeAtMs === undefined) return;
+    const settled = [...rows].filter(([, { isPending }]) => !isPending);
+    shown.push({
+      sum: [...rows.values()].reduce((sum, { value }) => sum + value.n, 0),
+      isComplete: completeAtMs !== undefined,
+      offsets: new Map(settled.map(([key, { offset }]) => [key, offset])),
+      pending: new Set(numbers(KEYS).map(String).filter(store.isPending)),
+    });
+  });
+}
+
+/**
+ * If a crash leaves the storage behind a tab, the tab omits the stored rows that it has seen change, and has no `completeAtMs`
+ * (docs/reference/rooms-page.md#the-local-copy). What remains must be its last complete snapshot without the latest rows.
+ */
+function expectOnlyLatestRowsOmitted(part: Shown, whole: Shown | undefined): void {
+  expect(whole, 'a complete snapshot in front of an incomplete one').toBeDefined();
+  const lastOffset = Math.max(...part.offsets.values());
+  const comparable = ({ offsets }: Shown): string[] =>
+    [...offsets]
+      .filter(([key]) => !part.pending.has(key) && !whole!.pending.has(key))
+      .filter(([, offset]) => offset <= lastOffset)
+      .map(([key, offset]) => `${key} at ${offset}`)
+      .sort();
+  expect(comparable(part)).toEqual(comparable(whole!));
+}
+
+/** With the last seed, the leading tab crashes while the storage lacks transfers that both tabs have shown. */
+const SEEDS = [...new Set([...seeds(1), 292340436])];
+
+it.each(SEEDS)('shows the right sum and each note once (seed %i)', async (seed) => {
   const random = new SeededRandom(seed, 'long loads');
   const world = await startBoard(boardApp([transfer]), { seed });
   const server = () => world.servers[0]!.server!.room(name);
@@ -66,17 +110,26 @@ it.each(seeds(1))('each snapshot has the right sum, and each note once (seed %i)
     await pause();
     return result;
   };
+  const shownByTab = rooms.map((): Shown[] => []);
   const open = () =>
-    rooms.map((it) => ({ rows: watched(it.rows(cards)), chat: watched(it.timeline(notes)) }));
+    rooms.map((room, tab) => {
+      const rows = room.rows(cards);
+      noteSnapshots(rows, shownByTab[tab]!);
+      return { rows, chat: watched(room.timeline(notes)) };
+    });
   let views = open();
   const check = (): void => {
-    for (const { rows, chat } of views) {
-      for (const { rows: all, completeAtMs } of rows.all.splice(0))
-        if (all.size > 0 || completeAtMs !== undefined)
-          expect([...all.values()].reduce((sum, { value }) => sum + value.n, 0)).toBe(SUM);
+    for (const shown of shownByTab) {
+      let whole: Shown | undefined;
+      for (const snapshot of shown)
+        if (snapshot.isComplete) {
+          expect(snapshot.sum).toBe(SUM);
+          whole = snapshot;
+        } else expectOnlyLatestRowsOmitted(snapshot, whole);
+    }
+    for (const { chat } of views)
       for (const { messages } of chat.all.splice(0))
         expect(new Set(messages.map(({ value }) => value)).size).toBe(messages.length);
-    }
   };
   const reloadOffline = async (): Promise<void> => {
     left.crash = left.full = -1;
@@ -115,7 +168,50 @@ it.each(seeds(1))('each snapshot has the right sum, and each note once (seed %i)
   await reloadOffline();
   check();
   const truth = textOf(await world.result(server().read(cards)));
-  for (const { rows, chat } of views)
-    expect([textOf(rows().rows.values()), chat().messages.length]).toEqual([truth, 2 * ROUNDS]);
+  for (const { rows, chat } of views) {
+    expect(textOf(rows.getSnapshot().rows.values())).toBe(truth);
+    expect(chat().messages).toHaveLength(2 * ROUNDS);
+  }
   expect(page.errors).toEqual([]);
+});
+
+it('omits the rows of a transfer that the storage has missed, and says that rows are missing', async () => {
+  const world = await startBoard(boardApp([transfer]));
+  const server = world.servers[0]!.server!.room(name);
+  for (const key of numbers(4))
+    await world.result(server.publish(cards, { key: `${key}`, value: { n: 2 } }));
+  const page = new ClientPage(world, 'ann');
+  const room = page.front().room(name);
+  const stateOf = ({ rows, completeAtMs }: RowsSnapshot<{ readonly n: number }>) => ({
+    rows: textOf(rows.values()),
+    isComplete: completeAtMs !== undefined,
+  });
+  await page.lead();
+  const before = watched(room.rows(cards));
+  await world.until(() => before().isReady);
+  await world.wait(300);
+  page.storageError = new Error('the disk is busy');
+  await world.result(server.mutate(transfer, [0, 1, 1]));
+  await world.until(() => stateOf(before()).rows === '0=1,1=3,2=2,3=2');
+  page.crash();
+  page.storageError = undefined;
+  page.setOffline(true);
+  room.leave();
+  await page.lead();
+
+  const after = watched(room.rows(cards));
+  const inNewTab = watched(page.front().room(name).rows(cards));
+  await world.until(() => after().isReady && inNewTab().isReady);
+  expect(stateOf(after())).toEqual({ rows: '2=2,3=2', isComplete: false });
+  expect(stateOf(inNewTab())).toEqual({ rows: '0=2,1=2,2=2,3=2', isComplete: true });
+
+  // A prediction must not take the omitted account 1 for an empty one.
+  const write = await world.result(room.mutate(transfer, [2, 1, KEYS - 1]));
+  expect(await world.result(write.predicted())).toMatchObject({ state: 'unknown' });
+  expect(stateOf(after())).toEqual({ rows: '2=2,3=2', isComplete: false });
+
+  page.setOffline(false);
+  await world.result(write.settled());
+  await world.until(() => stateOf(after()).isComplete);
+  expect(stateOf(after()).rows).toBe('0=1,1=4,2=1,3=2');
 });
