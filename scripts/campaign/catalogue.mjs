@@ -204,6 +204,21 @@ export const CAMPAIGNS = [
     rounds: 100,
   },
   {
+    name: 'room-properties',
+    what: "unit tests with random cases: the rooms' store, indexes, views, handlers and long loads, the journal, and mirrors",
+    test: [
+      ...['store', 'server/log', 'server/admission'].map((it) => `packages/rooms/src/${it}/`),
+      ...['handlers', 'long-loads', 'query-search', 'stream-servers', 'taking-back'].map(
+        (it) => `packages/simulator/src/rooms/${it}.test.ts`,
+      ),
+      'packages/node/src/rooms/sqlite/faults.test.ts',
+      'packages/storage/src/journal/crashes.test.ts',
+      'packages/broker/src/mirror/any-history.test.ts',
+    ],
+    project: 'unit',
+    rounds: 15,
+  },
+  {
     name: 'frames',
     what: 'damaged frames against the decoder',
     test: 'test/fuzz/decoder.test.ts',
