@@ -55,8 +55,8 @@ for (const signal of ['SIGINT', 'SIGTERM'])
 const ticking = process.stderr.isTTY ? setInterval(tick, PROGRESS_EVERY_MS) : undefined;
 
 /**
- * A campaign runs in turns of up to a few minutes. The campaign that has waited longest runs next. A campaign that
- * measures time waits until nothing else runs. After N minutes no new turn starts, and the running turns finish.
+ * A campaign runs in turns of up to a few minutes. The campaign that has waited longest runs next. A campaign with
+ * `isAlone` waits until nothing else runs. After N minutes no new turn starts, and the running turns finish.
  */
 while (performance.now() < endMs) {
   const name = record.queue.find((it) => chosen.includes(it) && !running.has(it));

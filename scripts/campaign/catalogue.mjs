@@ -15,7 +15,7 @@ const inFolder = (folder) => (name) => `${folder}/${name}.test.ts`;
  * - `rounds`: the work of one turn. For a simulation, this is the number of seeds. Without it, a test does as much
  *   work as in the suites.
  * - `script`: a separate script. With `takesTurnNumber`, its last argument is a number that grows by one with each turn.
- * - `isAlone`: the campaign measures time, so nothing else may run at the same time.
+ * - `isAlone`: the campaign measures time or needs all cores, so nothing else may run at the same time.
  */
 export const CAMPAIGNS = [
   {
@@ -192,6 +192,7 @@ export const CAMPAIGNS = [
     test: 'test/installations/',
     rounds: 100,
     variables: { TEST_INSTALLATIONS: 'all' },
+    isAlone: true,
   },
   {
     name: 'properties',
