@@ -15,7 +15,7 @@ export const EXEMPTIONS = [
   },
   {
     reason: 'the program implements the function, and Odradek calls it',
-    name: /: (\w+Options|BacklogListener|Clock|MatchedRules|Navigation|ObjectState|R2BucketLike|RowFormat|StateBus|StorageTransaction)\./,
+    name: /: (\w+Options|BacklogListener|Clock|CopyListener|MatchedRules|Navigation|ObjectState|R2BucketLike|RowFormat|StateBus|StorageTransaction)\./,
   },
   {
     reason: 'only Odradek calls it, after a public function has checked the options',

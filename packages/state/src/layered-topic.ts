@@ -13,7 +13,13 @@ import type {
   OutgoingMessage,
   Topic,
 } from '@odradek/client';
-import type { BacklogListener, Fate, OutboxEntry, SentFate } from '@odradek/client/outbox';
+import type {
+  BacklogListener,
+  CopyListener,
+  Fate,
+  OutboxEntry,
+  SentFate,
+} from '@odradek/client/outbox';
 import { toRecord } from '@odradek/client/outgoing';
 import { asError } from '@odradek/client/errors';
 import { watchCopy } from './copy-watch.ts';
@@ -269,18 +275,18 @@ export class LayeredTopic<K, V> {
           this.#arrived.clear();
           this.#removed(this.unsent.clear());
         }),
-      copy: {
-        lacks: (entry, fate) => this.#inOrder(() => this.#appended(entry, fate)),
-        lacksMore: () =>
-          report(
-            `the state of ${this.#topic.name} lacks some changes of this browser`,
-            'the server has them, and they appear when the copy has caught up',
-          ),
-        doubted: () => this.#inOrder(() => this.#removed(this.unsent.removeStored(() => Infinity))),
-      },
+    };
+    const copy: CopyListener = {
+      lacks: (entry, fate) => this.#inOrder(() => this.#appended(entry, fate)),
+      lacksMore: () =>
+        report(
+          `the state of ${this.#topic.name} lacks some changes of this browser`,
+          'the server has them, and they appear when the copy has caught up',
+        ),
+      doubted: () => this.#inOrder(() => this.#removed(this.unsent.removeStored(() => Infinity))),
     };
     this.#isFilling = true;
-    const unwatch = await outbox.watch(this.#topic.name, listener).finally(async () => {
+    const unwatch = await outbox.watch(this.#topic.name, listener, copy).finally(async () => {
       await this.#applying;
       this.#isFilling = false;
     });

@@ -18,14 +18,12 @@ export interface BacklogListener {
   settled(localOffset: number, fate: Fate): void;
   /** The storage was cleared, so all records that waited are lost. */
   cleared(): void;
-  /** For a listener that also reads the local broker's copy of the topic. */
-  readonly copy?: CopyListener;
 }
 
 /** Is told about the records that the server has, but the local broker's copy of their topic does not have yet. */
 export interface CopyListener {
   /**
-   * Is called in place of `appended` for a record that is sent already, in the same order. The copy may have got the record
+   * Is called in place of `BacklogListener.appended` for a record that is sent already, in the same order. The copy may have got the record
    * just now.
    */
   lacks(entry: OutboxEntry, fate: SentFate): void;
@@ -55,10 +53,10 @@ export interface Earlier {
 export async function tellEarlier(
   topic: string,
   listener: BacklogListener,
+  copy: CopyListener | undefined,
   earlier: Earlier,
 ): Promise<void> {
   const { local: cluster, entries, signal, until } = earlier;
-  const { copy } = listener;
   const uncopied = copy && (await Uncopied.of(cluster, earlier.ledger, topic));
   if (uncopied?.areKept === false) await earlier.recalling;
   const ifUncopied = (local: number): SentFate | undefined =>

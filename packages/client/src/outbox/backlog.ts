@@ -38,7 +38,7 @@ export interface BacklogSnapshot {
   readonly notices: readonly Notice[];
 }
 
-type Watcher = Omit<BacklogListener, 'copy'> & Omit<CopyListener, 'lacksMore'>;
+type Watcher = BacklogListener & Omit<CopyListener, 'lacksMore'>;
 
 interface Waiting {
   readonly sizeBytes: number;
@@ -182,19 +182,19 @@ export class Backlog {
    * Tells `listener` about the records of a topic: first those that wait already, then each new one. Returns a function
    * that ends this.
    */
-  async watch(topic: string, listener: BacklogListener): Promise<() => void> {
+  async watch(topic: string, listener: BacklogListener, copy?: CopyListener): Promise<() => void> {
     const later: (() => void)[] = [];
     // Records that arrive while the earlier ones are read follow after them.
     const waiting: Watcher = {
       appended: (entry) => later.push(() => listener.appended(entry)),
       settled: (local, fate) => later.push(() => listener.settled(local, fate)),
       cleared: () => later.push(() => listener.cleared()),
-      lacks: (entry, fate) => later.push(() => listener.copy?.lacks(entry, fate)),
-      doubted: () => later.push(() => listener.copy?.doubted()),
+      lacks: (entry, fate) => later.push(() => copy?.lacks(entry, fate)),
+      doubted: () => later.push(() => copy?.doubted()),
     };
     this.#listeners.set(waiting, topic);
     try {
-      await tellEarlier(topic, listener, {
+      await tellEarlier(topic, listener, copy, {
         local: this.#local,
         entries: this.#topics.entries,
         signal: this.#reading,
@@ -213,8 +213,8 @@ export class Backlog {
       appended: (entry) => listener.appended(entry),
       settled: (local, fate) => listener.settled(local, fate),
       cleared: () => listener.cleared(),
-      lacks: (entry, fate) => listener.copy?.lacks(entry, fate),
-      doubted: () => listener.copy?.doubted(),
+      lacks: (entry, fate) => copy?.lacks(entry, fate),
+      doubted: () => copy?.doubted(),
     };
     this.#listeners.set(watcher, topic);
     return () => void this.#listeners.delete(watcher);

@@ -16,7 +16,7 @@ import { abortable, WAIT_OPTIONS } from '../errors/retry.ts';
 import type { WaitOptions } from '../errors/retry.ts';
 import { Backlog } from './backlog.ts';
 import type { BacklogSnapshot } from './backlog.ts';
-import type { BacklogListener } from './backlog-listener.ts';
+import type { BacklogListener, CopyListener } from './backlog-listener.ts';
 import { toLocalRecord } from './entry.ts';
 import type { Fate } from './fates.ts';
 import { fromLetter, letterKey } from './refused.ts';
@@ -205,10 +205,10 @@ export class Outbox {
   /**
    * Reports the records of a topic that wait for the server, from all tabs: first the records that already wait, then
    * each new record. Later it also reports whether each record was sent or refused. Returns a function that removes the
-   * listener.
+   * listener. Pass `copy` if you also read the local broker's copy of the topic.
    */
-  watch(topic: string, listener: BacklogListener): Promise<() => void> {
-    return this.#backlog.watch(topic, listener);
+  watch(topic: string, listener: BacklogListener, copy?: CopyListener): Promise<() => void> {
+    return this.#backlog.watch(topic, listener, copy);
   }
 
   /**
