@@ -102,6 +102,14 @@ export class LeaderEpochs {
     this.revision++;
   }
 
+  /** `earlier` are the epochs of the batches in front of the first entry. */
+  prepend(earlier: readonly EpochStart[]): void {
+    const last = earlier.at(-1);
+    if (last === undefined) return;
+    this.#entries = [...earlier, ...this.#entries.filter((entry) => entry.epoch > last.epoch)];
+    this.revision++;
+  }
+
   clear(): void {
     if (this.#entries.length === 0) return;
     this.#entries = [];

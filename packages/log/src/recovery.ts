@@ -18,7 +18,7 @@ import { ERASURE_SUFFIXES, PARTITION_METADATA, segmentFile, sortedFiles } from '
 import type { FolderFiles, SegmentFiles } from './names.ts';
 import { ProducerStates } from './producer-state.ts';
 import type { RecoveryOptions } from './recovery-options.ts';
-import { readEpochs, rebuildEpochs } from './epoch-recovery.ts';
+import { extendEpochsToStart, readEpochs, rebuildEpochs } from './epoch-recovery.ts';
 import { openCleanly, assertComplete } from './clean-start.ts';
 import { recoverSegments, markIncomplete, removeSegmentFiles } from './recovery-scan.ts';
 
@@ -188,6 +188,7 @@ async function reconcileBounds(log: LogContents, { powerLoss }: RecoveryOptions)
     beginAt(log, log.logStartOffset);
   }
   log.logStartOffset = offset(Math.max(log.logStartOffset, log.segments[0]!.baseOffset));
+  await extendEpochsToStart(log);
   log.epochs.truncateFromEnd(log.logEndOffset);
   log.epochs.truncateFromStart(log.logStartOffset);
   const bases = new Set(log.segments.map((segment) => segment.baseOffset));

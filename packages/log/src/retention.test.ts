@@ -1,6 +1,7 @@
 /** Tests how a log deletes old segments, how it handles DeleteRecords, and when it rolls a new segment. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '@odradek/ports/testing';
+import { leaderEpoch } from '@odradek/protocol';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import type { LogConfig } from './log-config.ts';
 import {
@@ -149,6 +150,26 @@ describe('DeleteRecords', () => {
     expect(again.logStartOffset).toBe(5);
     expect(again.earliest.offset).toBe(5);
   });
+
+  it.each([4, 5])(
+    'knows the epochs of deleted records again if the start offset %i was not stored',
+    async (start) => {
+      const volume = createMemoryVolume({ random });
+      const log = await openLog(volume, { random });
+      for (const epoch of [0, 0, 1, 1, 2, 2, 3])
+        log.appendAsLeader(batchOf(['word']), {
+          leaderEpoch: leaderEpoch(epoch),
+          origin: 'client',
+        });
+      await log.flush();
+      log.setHighWatermark(log.logEndOffset);
+      log.deleteRecordsBefore(at(start));
+      await log.close({ clean: true });
+      const again = await openLog(volume, { random, logStartOffset: at(1) });
+      const ends = [0, 1, 2].map((it) => again.endOffsetForEpoch(leaderEpoch(it)).endOffset);
+      expect([again.logStartOffset, ends]).toEqual([1, [2, 4, 6]]);
+    },
+  );
 });
 
 describe('segments', () => {

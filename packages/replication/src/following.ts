@@ -96,27 +96,38 @@ export const appendFetched = (
   }
   if (fetched.logStartOffset > log.logStartOffset) {
     // The log start offset must not exceed the high watermark. It advances further with the leader's next responses.
+    const before = log.logStartOffset;
     log.deleteRecordsBefore(offset(Math.min(fetched.logStartOffset, log.highWatermark)));
+    if (mirror === undefined && log.logStartOffset > before) storeLogStart(replica);
   }
   return outcome;
 };
 
-/** How the log must start again if the leader's first batch begins before the log's end. Otherwise undefined. */
+const storeLogStart = (replica: ReplicaState): void => {
+  const storing = replica.storeLogStart?.().then(() => {
+    if (replica.storingLogStart === storing) replica.storingLogStart = undefined;
+  });
+  replica.storingLogStart = storing;
+};
+
+/** How the log must start again before it can take what the leader has sent. Undefined if it need not. */
 const restartFor = (
   replica: ReplicaState,
-  { logStartOffset, logEndOffset }: PartitionLog,
+  { logStartOffset, logEndOffset, highWatermark, latestEpoch }: PartitionLog,
   epoch: LeaderEpoch,
   fetched: FetchedRecords,
 ): Truncation | undefined => {
+  // A leader knows no epochs before its start, so a diverged log may have been cut only there, and not where it differs.
+  const isAllDeleted = logStartOffset < logEndOffset && fetched.logStartOffset >= logEndOffset;
+  const isUnconfirmed = highWatermark < logEndOffset && latestEpoch < epoch;
+  if (isAllDeleted && isUnconfirmed && replica.mirror === undefined)
+    return { kind: 'reset', startOffset: logEndOffset };
   const first = fetched.records.find((it) => it.length > 0);
   if (first === undefined) return undefined;
   const baseOffset = baseOffsetOf(first);
   if (baseOffset >= logEndOffset) return undefined;
-  if (logStartOffset < logEndOffset) {
-    // A leader knows no epochs before its start, so a diverged log may have been cut there, within the leader's batch.
-    const isAllDeleted = fetched.logStartOffset >= logEndOffset;
+  if (logStartOffset < logEndOffset)
     return isAllDeleted ? { kind: 'reset', startOffset: logEndOffset } : undefined;
-  }
   // The memory of a response is used again.
   const records = [new Uint8Array(first.subarray(0, new BatchView(first, 0).sizeBytes))];
   replica.firstBatch = { ...fetched, records, epoch, baseOffset };
@@ -161,7 +172,8 @@ const baseOffsetOf = (records: Uint8Array): Offset =>
  * flushed.
  */
 export const whenFetchable = (replica: ReplicaState): Promise<void> => {
-  const { log, flushed } = replica;
+  const { log, flushed, storingLogStart } = replica;
+  if (storingLogStart !== undefined) return storingLogStart.then(() => whenFetchable(replica));
   if (log === undefined || !mustFlushFirst(replica, log)) return Promise.resolve();
   return new Promise((resolve) => flushed.wait(log.logEndOffset, () => resolve()));
 };
@@ -181,8 +193,10 @@ const isFollowingIn = ({ role }: ReplicaState, epoch: LeaderEpoch): boolean =>
   role.kind === 'follower' && role.assignment.leaderEpoch === epoch;
 
 /**
- * A fetch offset confirms to the leader that the follower has flushed all records before it. The source of a mirror
- * does not rely on that.
+ * A fetch confirms to the leader that the follower has flushed all records before its offset, and that those before its
+ * log start offset are deleted for good. The source of a mirror does not rely on that.
  */
-const mustFlushFirst = ({ mirror }: ReplicaState, log: PartitionLog): boolean =>
-  mirror === undefined ? log.flushedOffset < log.logEndOffset : hasTooManyPendingBytes(log);
+const mustFlushFirst = ({ mirror, storingLogStart }: ReplicaState, log: PartitionLog): boolean =>
+  mirror === undefined
+    ? log.flushedOffset < log.logEndOffset || storingLogStart !== undefined
+    : hasTooManyPendingBytes(log);

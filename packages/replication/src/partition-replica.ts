@@ -58,6 +58,8 @@ export interface PartitionReplicaOptions {
    * the cause.
    */
   readonly onReadFailed: (error: unknown) => void;
+  /** Makes the log start offset outlast a crash. It reports its own failures, and never rejects. */
+  readonly storeLogStart?: () => Promise<void>;
   /** Absent in a broker without peers. */
   readonly cluster?: ReplicaCluster;
   /** The replica copies a partition of another cluster. Clients read it and cannot write to it (mirroring.ts). */
@@ -97,6 +99,8 @@ export class PartitionReplica {
       log: undefined,
       highWatermarkFloor: 0,
       firstBatch: undefined,
+      storeLogStart: options.storeLogStart,
+      storingLogStart: undefined,
       flushed: new Acknowledgements(),
       committed: new Acknowledgements(),
       watchers: new Watchers(),

@@ -45,6 +45,10 @@ export interface ReplicaState {
   highWatermarkFloor: number | undefined;
   /** Present only until the truncation that it needs has ended. */
   firstBatch: FirstBatch | undefined;
+  /** As in `PartitionReplicaOptions`. */
+  readonly storeLogStart: (() => Promise<void>) | undefined;
+  /** Present while a follower stores the log start offset that it has taken over from the leader. */
+  storingLogStart: Promise<void> | undefined;
   /** Callbacks that wait for a flush of this log: of produce requests with acks=1, and of a follower's next fetch. */
   readonly flushed: Acknowledgements;
   /** Produce requests with acks=all. */

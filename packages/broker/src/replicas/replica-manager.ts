@@ -100,7 +100,13 @@ export class ReplicaManager {
       shortages: this.#shortages,
       mirrorFeed: (topic) => this.#feedOf(topic),
     });
-    this.#starting = { ...options, hosted: this.#hosted, files, machine };
+    this.#starting = {
+      ...options,
+      hosted: this.#hosted,
+      files,
+      checkpoints: this.#checkpoints,
+      machine,
+    };
   }
 
   checkpointRecoveryPoints(): Promise<void> {

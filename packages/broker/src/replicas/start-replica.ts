@@ -15,6 +15,7 @@ import type { TopicImage } from '../metadata/image.ts';
 import type { Settings } from '../config/settings.ts';
 import { HostedReplica } from './hosted-replica.ts';
 import type { HostedReplicas } from './hosted-replicas.ts';
+import type { ReplicaCheckpoints } from './replica-checkpoints.ts';
 import type { ReplicaFiles } from './replica-files.ts';
 import type { Replication } from '../membership/replication.ts';
 
@@ -25,6 +26,7 @@ export interface ReplicaStartOptions {
   readonly logger: Logger;
   readonly hosted: HostedReplicas;
   readonly files: ReplicaFiles;
+  readonly checkpoints: ReplicaCheckpoints;
   readonly machine: typeof partitionReplicaMachine;
   readonly replication?: (() => Replication | undefined) | undefined;
 }
@@ -49,6 +51,12 @@ export const startReplica = (
       logReadFailure(error);
       reportReadFailure(hosted, key, error);
     },
+    storeLogStart: () =>
+      options.checkpoints.writeLogStarts().catch((error: unknown) => {
+        const message =
+          'the start of a log is not stored: after a crash, deleted records may return';
+        logger.error(message, { ...key, error });
+      }),
     ...(replication === undefined ? {} : { cluster: replication.cluster }),
     ...mirror,
   });
