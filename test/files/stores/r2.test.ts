@@ -99,7 +99,8 @@ it('goes on with a cut upload, serves a range for a ticket, and lets go of cance
   const head = await send(pathOf('uploads', photo), tus, { method: 'HEAD' });
   const offset = Number(head.headers.get('upload-offset'));
   expect(offset).toBeGreaterThanOrEqual(4 * MIB);
-  expect(await visitor.upload(photo, 0, 4 * MIB)).toBe(409);
+  // After an early answer, workerd resets a connection whose body has more than 64 KiB left.
+  expect(await visitor.upload(photo, 0, 1000)).toBe(409);
   expect(await visitor.upload(photo, offset)).toBe(204);
 
   const files = [{ room: ROOM, key: fileKeyOf(photo.file), wantsTicket: true }];
