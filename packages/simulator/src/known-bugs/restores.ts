@@ -39,7 +39,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'restores.landmarkIgnored',
     what: 'a pending write lands on older rows after compaction has removed the records that tell of a restore',
-    seed: 10,
+    seed: 21,
     file: `${ROOMS}/server/log/undone-states.ts`,
     find: 'if (await partition.landmarks?.isLater(offset, boundMs)) return true;',
     // The notes of watches would stand in for the landmarks, so it skips both.

@@ -27,8 +27,12 @@ const STEP_MS = 700;
 const RESTORE_MS = 2000;
 /** Longer than a write waits for a lost one. */
 const PATIENCE_MS = 70_000;
-/** By then a page that is online has the present rows, and an earlier one has sent its backlog. */
+/** By then a page that is online has the present rows. */
 const RETURN_MS = 10_000;
+/** The server repairs the rows of an earlier page within this time after its backlog, which lasts for at least `QUIET_MS`. */
+const REPAIR_MS = 1500;
+/** For so long after that repair, the writes of such a page still count as part of its backlog. */
+const QUIET_MS = 5000;
 const COMPACTION_MS = 3000;
 const WEEK_MS = 7 * 86_400_000;
 
@@ -94,6 +98,8 @@ export async function runSeed(options: RunOptions): Promise<void> {
   const made: Made[] = [];
   /** The users who may show rows from before a restore, each with the time since which it is online. */
   const outdated = new Map<User, number>();
+  /** When each of them last had a pending write. */
+  const pendingMs = new Map<User, number>();
 
   for (const key of KEYS) await world.result(onServer().publish(tasks, { key, value: {} }));
   function backUpNow(): Promise<() => Promise<void>> {
@@ -136,6 +142,18 @@ export async function runSeed(options: RunOptions): Promise<void> {
   function setOnline(user: User, isOnline: boolean): void {
     user.setOnline(isOnline);
     if (outdated.has(user)) outdated.set(user, isOnline ? world.scheduler.nowMs : Infinity);
+  }
+
+  function noteReturns(): void {
+    const { nowMs } = world.scheduler;
+    for (const [user, sinceMs] of outdated) {
+      const isPending = user.front.getSnapshot().pending > 0;
+      if (isPending) pendingMs.set(user, nowMs);
+      const backlogEndMs = Math.max(sinceMs + QUIET_MS, (pendingMs.get(user) ?? 0) + STEP_MS);
+      const earlierMs = backlogEndMs + REPAIR_MS + QUIET_MS;
+      const returnMs = user.reading === 'earlier' ? earlierMs : sinceMs + RETURN_MS;
+      if (nowMs > returnMs && !isPending) outdated.delete(user);
+    }
   }
 
   /** Leaves gaps in place of the lost records, and a store that has never seen what was there. */
@@ -210,9 +228,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
       count(name);
       await world.wait(STEP_MS);
       await check();
-      for (const [user, sinceMs] of outdated)
-        if (world.scheduler.nowMs - sinceMs > RETURN_MS && user.front.getSnapshot().pending === 0)
-          outdated.delete(user);
+      noteReturns();
     }
     lines.push('all return');
     for (const user of random.shuffled(users)) {
