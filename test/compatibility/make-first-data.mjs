@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|landmarks|last-cancel|last-key|last-undone|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|resent-call|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|undone-lanes|unfinished|unsent-defaults|users|versions|watches|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|gaps|handler-ids|hidden-default|high-time|identities|indexes|integers|jms|journal|kept-writes|landmarks|last-cancel|last-key|last-undone|leaps|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|previous|query-client|read-markers|relations|resent-call|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|stored-answers|streams|taking-back|token-strict|totals|unadopted|undone-lanes|unfinished|unsent-defaults|users|versions|watches|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -1058,6 +1058,7 @@ const MAKERS = {
   leaps: () => fillOutbox('loseRecordToReplay'),
   'call-order': () => fillWithPostgres('postgres-call-order.ts', 'fillWithEarlyCalls'),
   'aborted-deploy': () => fillWithPostgres('postgres-setbacks.ts', 'abortDeploy'),
+  unadopted: () => fillWithPostgres('postgres-setbacks.ts', 'leaveUnadopted'),
   'lost-published': () => fillWithPostgres('postgres-setbacks.ts', 'losePublished'),
 
   async losses() {

@@ -123,6 +123,16 @@ async function start() {
             return new Promise((release) => resolve(release));
           };
         }),
+      /** Starts the bridge, and lets time pass until it has caught up. That is for a call which no running server objects to. */
+      async rollBack(): Promise<void> {
+        let isDone = false;
+        const done = this.startBridge().finally(() => (isDone = true));
+        await until(() => {
+          skippedMs += 5000;
+          return isDone;
+        });
+        await done;
+      },
       async row(): Promise<unknown> {
         await bridge!.caughtUp();
         return (await gateway.room('team').get(orders, '1'))?.value;
@@ -140,6 +150,19 @@ async function start() {
       await started.call(options);
       await started.startBridge();
       return started;
+    },
+    async rolledBack(options: TableOptions) {
+      const started = await newServer();
+      await started.call(options);
+      await started.rollBack();
+      return started;
+    },
+    /** Lets time pass, in which each of these servers looks at the claims. A roll call counts no longer pause than 5 s. */
+    async pass(ms: number, ...servers: { caughtUp(): Promise<void> }[]): Promise<void> {
+      for (let passedMs = 0; passedMs < ms; passedMs += 5000) {
+        skippedMs += 5000;
+        for (const it of servers) await it.caughtUp();
+      }
     },
     migrate: async (options: TableOptions) =>
       pool.query(await postgres(pool).sql.syncTable('orders', options)),
@@ -161,7 +184,7 @@ const SHOWN = { status: 'open', price: 1 };
 it.each(['before', 'after'])(
   'rolls out and back without a warning if a server calls syncTable %s its bridge starts',
   async (when) => {
-    const { warnings, written, newServer, running, skip } = await start();
+    const { warnings, written, newServer, running, skip, pass } = await start();
     let old = await running(WIDE);
     for (const options of [NARROW, WIDE, NARROW]) {
       const next = await newServer();
@@ -169,11 +192,12 @@ it.each(['before', 'after'])(
       await next.call(options);
       await old.judge();
       if (when === 'before') await next.startBridge();
-      const row = options === WIDE ? SHOWN : HIDDEN;
-      expect([await next.row(), await old.row()]).toEqual([row, row]);
-      skip(HOUR_MS);
+      expect([await next.row(), await old.row()]).toEqual([HIDDEN, HIDDEN]);
+      skip(options === WIDE ? DEPLOY_MS / 2 : HOUR_MS);
       await old.caughtUp();
       await old.stop();
+      if (options === WIDE) await pass(20_000, next);
+      expect(await next.row()).toEqual(options === WIDE ? SHOWN : HIDDEN);
       old = next;
     }
     expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN]);
@@ -253,8 +277,85 @@ it('ends the pause when the hiding call turns out to be that of a preview', asyn
   expect(written).toEqual([SHOWN, { ...SHOWN, price: 2 }]);
 });
 
-it('keeps hidden what a migration has hidden, until a server makes the earlier call again', async () => {
-  const { warnings, written, running, migrate, setPrice, skip } = await start();
+it.each(['a column', 'the audience', 'a column, and added another'])(
+  'shows nothing more if an old server restarts while a new one runs that has hidden %s',
+  async (what) => {
+    const { warnings, written, newServer, running, setPrice, pass } = await start();
+    const added = { ...NARROW, value: "jsonb_build_object('status', status, 'id', id)" };
+    const [options, row] = what === 'a column' ? [NARROW, HIDDEN] : [added, { ...HIDDEN, id: 1 }];
+    const old = await running(WIDE);
+    const next = await newServer();
+    await (what === 'the audience' ? next.end() : next.call(options));
+    await next.startBridge();
+    await old.stop();
+    const restarted = await running(WIDE);
+    await setPrice(2);
+    await pass(120_000, next, restarted);
+    expect(written).toEqual([SHOWN, what === 'the audience' ? null : row]);
+    expect(warnings).toEqual([]);
+
+    await next.stop();
+    await pass(20_000, restarted);
+    expect([await restarted.row(), warnings]).toEqual([{ ...SHOWN, price: 2 }, []]);
+  },
+);
+
+it('holds the call of an old server that has started its bridge first, and makes two calls', async () => {
+  const { written, newServer, running, setPrice, pass } = await start();
+  const other = { ...NARROW, name: 'other', room: "'nowhere'", key: 'id + 1' };
+  await (await running(WIDE)).stop();
+  const next = await running(NARROW);
+  await next.call(other);
+  const restarted = await newServer();
+  await restarted.startBridge();
+  for (const options of [other, WIDE]) {
+    await restarted.call(options);
+    await restarted.caughtUp();
+  }
+  await setPrice(2);
+  await pass(30_000, next, restarted);
+  expect(written).toEqual([SHOWN, HIDDEN]);
+});
+
+it('lets no restart of an old server overtake a new one whose bridge has yet to start', async () => {
+  const { newServer, running } = await start();
+  await (await running(WIDE)).stop();
+  const next = await newServer();
+  await next.call(NARROW);
+  const restarted = await running(WIDE);
+  await next.startBridge();
+  expect([await next.row(), await restarted.row()]).toEqual([HIDDEN, HIDDEN]);
+});
+
+it('repeats a deploy at once after its rollback, although it shows a column that the rollback has hidden', async () => {
+  const { running, rolledBack } = await start();
+  const added = { ...NARROW, value: "jsonb_build_object('status', status, 'id', id)" };
+  for (const options of [WIDE, added]) await (await running(options)).stop();
+  const old = await rolledBack(WIDE);
+  expect(await old.row()).toEqual(SHOWN);
+  expect(await (await running(added)).row()).toEqual({ ...HIDDEN, id: 1 });
+});
+
+it('follows a running server at once if that changes its own call', async () => {
+  const { running } = await start();
+  await (await running(WIDE)).stop();
+  const [one, other] = [await running(NARROW), await running(NARROW)];
+  await one.call(WIDE);
+  expect([await one.row(), await other.row()]).toEqual([SHOWN, SHOWN]);
+});
+
+it('pauses for a program of release 0.3.0 that hides a column', async () => {
+  const { pool, written, running, hasStored, setPrice } = await start();
+  const old = await running(WIDE);
+  await pool.query(`${await postgres(pool).sql.syncTable('orders', NARROW)};
+    update odradek.audiences set options = options - 'setAtMs' - 'isOfMigration'`);
+  await old.pause();
+  await setPrice(2);
+  expect([await hasStored(NARROW), written]).toEqual([true, [SHOWN]]);
+});
+
+it('keeps hidden what a migration has hidden, until its servers are rolled back', async () => {
+  const { warnings, written, running, rolledBack, migrate, setPrice, skip } = await start();
   const old = [await running(WIDE), await running(WIDE)];
   await migrate(NARROW);
   await setPrice(2);
@@ -263,23 +364,36 @@ it('keeps hidden what a migration has hidden, until a server makes the earlier c
   const next = await running(NARROW);
   for (const it of old) await it.stop();
   expect([await next.row(), written, warnings]).toEqual([HIDDEN, [SHOWN, HIDDEN], []]);
-  expect(await (await running(WIDE)).row()).toEqual({ ...SHOWN, price: 2 });
+  await next.stop();
+  expect(await (await rolledBack(WIDE)).row()).toEqual({ ...SHOWN, price: 2 });
+});
+
+it('lets only a migration take back a migration that no server has adopted', async () => {
+  const { warnings, written, running, migrate, setPrice, pass } = await start();
+  let old = await running(WIDE);
+  await migrate(NARROW);
+  await old.caughtUp();
+  for (const price of [2, 3]) {
+    await old.stop();
+    old = await running(WIDE);
+    await setPrice(price);
+    await pass(90_000, old);
+  }
+  expect(written).toEqual([SHOWN, HIDDEN]);
+  expect(JSON.stringify(await old.status())).toContain('apply the earlier options as a migration');
+  await until(() => warnings.length > 0);
+  await migrate(WIDE);
+  expect(await old.row()).toEqual({ ...SHOWN, price: 3 });
+  await until(async () => (await old.status()).tables[0]!.problem === null);
 });
 
 it('reports a migration that hides a column if no deploy follows it', async () => {
-  const { warnings, running, migrate, skip } = await start();
+  const { warnings, running, migrate, pass } = await start();
   const old = await running(WIDE);
   await migrate(NARROW);
-  async function pass(ms: number) {
-    // A roll call counts no longer pause.
-    for (let passedMs = 0; passedMs < ms; passedMs += 5000) {
-      skip(5000);
-      await old.caughtUp();
-    }
-  }
-  await pass(60_000);
+  await pass(60_000, old);
   expect(warnings).toEqual([]);
-  await pass(DEPLOY_MS);
+  await pass(DEPLOY_MS, old);
   await until(() => warnings.length > 0);
   expect(JSON.stringify(await old.status())).toContain('The rooms follow the migration');
   expect(await old.row()).toEqual(HIDDEN);
@@ -361,7 +475,7 @@ it('puts nothing back that a new server has claimed since the old one has looked
 });
 
 it('follows migrations with two servers, and calls after a stop, without a warning', async () => {
-  const { warnings, written, pool, newServer, running, migrate } = await start();
+  const { warnings, written, pool, newServer, running, rolledBack, migrate } = await start();
   await postgres(pool).install();
   await migrate(WIDE);
   const both = [await newServer(), await newServer()];
@@ -371,7 +485,8 @@ it('follows migrations with two servers, and calls after a stop, without a warni
     for (const it of both) await it.caughtUp();
   }
   for (const it of both) await it.stop();
-  for (const options of [NARROW, WIDE]) await (await running(options)).stop();
+  await (await running(NARROW)).stop();
+  await (await rolledBack(WIDE)).stop();
   expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN, SHOWN]);
   expect(warnings).toEqual([]);
 });

@@ -807,12 +807,18 @@ it('lets a migration of 0.3.0 show more, but no other program of that release', 
   const { pool, db, serve } = await start();
   await db.install();
   await pool.query(await db.sql.syncTable('orders', ALL));
-  const { rows, skipWaits, logged } = await serve();
-  const migration = `${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`;
-  await pool.query(`${migration}; update odradek.topics set reason = 'the options have changed'`);
+  const { rows, skipWaits, logged, pausedRows } = await serve();
+  const asOfScript = async (options: typeof ALL) =>
+    pool.query(`${await db.sql.syncTable('orders', options)}; ${AS_OF_EARLIER_RELEASE};
+      update odradek.topics set reason = 'the options have changed'`);
+  await asOfScript({ ...ALL, value: "jsonb_build_object('status', status, 'price', price)" });
   await skipWaits();
   expect(await rows()).toEqual(OPEN);
   expect(logged.join()).toContain('has put them back');
+  // The new expression may also hide something.
+  await asOfScript(WITH_PRICE);
+  expect(await pausedRows()).toEqual(ONLY_OPEN);
+  const migration = `${await db.sql.syncTable('orders', WITH_PRICE)}; ${AS_OF_EARLIER_RELEASE}`;
   await pool.query(migration);
   await skipWaits();
   expect(await rows()).toEqual(PRICED);

@@ -7,7 +7,7 @@ import { cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { IS_RUNNING, NOW_MS } from '../tables/calls.ts';
 import { definitionsWhere } from '../tables/declarations.ts';
 import type { Declaration, StoredDefinition } from '../tables/declarations.ts';
-import { BY_MIGRATION } from '../tables/audience.ts';
+import { BY_MIGRATION, type AudienceKey } from '../tables/audience.ts';
 import { TABLE } from '../tables/fingerprint.ts';
 import type { Shape } from '../tables/parts.ts';
 import { bookkeeping, json, texts, type ReservedConnection } from './connection.ts';
@@ -30,6 +30,12 @@ export interface Accepted extends Shown {
   readonly revision: number;
 }
 
+/** An audience whose options in the claims are those of a migration, for which no server has made the same call. */
+export interface Migrated extends AudienceKey {
+  /** When the migration ran. */
+  readonly atMs: number;
+}
+
 export interface Claims {
   /** When the log first had claims. The lowest is that of the *senior* log, which is production. */
   readonly sinceMs: number;
@@ -39,6 +45,8 @@ export interface Claims {
   readonly accepted?: Readonly<Record<string, Accepted>>;
   /** By topic: when each open question of roll-call.ts was asked. */
   readonly questions?: Readonly<Record<string, Readonly<Record<string, number>>>>;
+  /** Earlier versions lack this. */
+  readonly unadopted?: readonly Migrated[];
 }
 
 export interface OtherLog extends Claims {

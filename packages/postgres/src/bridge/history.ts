@@ -94,6 +94,12 @@ export function historyAfter(
 export const hasShown = ({ former = [] }: History, definition: Definition): boolean =>
   former.includes(digestOf(textOf(definition)));
 
+/** Whether the log first had `one` before it first had `other`. It must have had `one`. */
+export function cameBefore({ former = [] }: History, one: Definition, other: Definition): boolean {
+  const otherAt = former.indexOf(digestOf(textOf(other)));
+  return otherAt < 0 || former.indexOf(digestOf(textOf(one))) < otherAt;
+}
+
 /** False if these options only take fields from what the log shows. */
 export const mayShowMore = (shown: Shown, wanted: Definition, shapes: Shapes): boolean =>
   compare(counterpartIn(shown.definitions, wanted), wanted, shapes).gained.length > 0;

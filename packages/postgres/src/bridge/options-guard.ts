@@ -25,7 +25,8 @@ import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
 import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
-import { withHidingMigrations } from './hiding-migrations.ts';
+import { joining } from './held-calls.ts';
+import { stillUnadopted, withHidingMigrations } from './hiding-migrations.ts';
 import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
 import { RollCall, type Unwanted } from './roll-call.ts';
 
@@ -36,6 +37,8 @@ const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
 const AWAITS_CLAIM =
   'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
+const IS_HELD =
+  'this server has started with earlier options that may show what the present ones hide: they hold when no running server has wanted the present ones for 10 s';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -137,7 +140,7 @@ export class OptionsGuard {
 
   #isWanted(topic: string, stored: readonly StoredDefinition[]): boolean {
     const memory = this.#memories.get(topic);
-    if (memory === undefined) return false;
+    if (memory === undefined || this.rollCall.isUndecided(topic)) return false;
     const wanted = withDeclared(memory.definitions, this.#declarations.get(topic));
     const ofTopic = stored.filter((it) => it.topic === topic);
     return differencesOf(wanted, ofTopic) === undefined;
@@ -177,6 +180,10 @@ export class OptionsGuard {
     const accepted = new Map<string, Memory>();
     const refused = new Map<string, Judgement>();
     for (const topic of open) {
+      if (this.rollCall.isUndecided(topic)) {
+        this.#wait(cursors.port.clock, survey, topic);
+        continue;
+      }
       const stored = storedOf(survey, topic);
       const memory = this.#memories.get(topic);
       // A log takes what it finds when it first follows a topic.
@@ -267,7 +274,14 @@ export class OptionsGuard {
     topic: string,
     deviations: readonly Deviation[],
   ): boolean {
-    const audiences = deviations.filter((it) => mayReveal(it, survey)).map(keyOf);
+    const own = this.#declarations.ownOf(topic)?.synced ?? [];
+    const isOwnHeldCall = ({ stored }: Deviation): boolean =>
+      stored !== undefined &&
+      this.rollCall.isHeld(stored) &&
+      own.some((it) => showsSame(it, stored));
+    const audiences = deviations
+      .filter((it) => mayReveal(it, survey) && !isOwnHeldCall(it))
+      .map(keyOf);
     if (audiences.length === 0 || this.#ofSeniors.get(topic) === textOfStored(survey, topic))
       return false;
     const isOverdue =
@@ -291,18 +305,37 @@ export class OptionsGuard {
   #claimsWithDeclarations(survey: Survey, topics: readonly string[]): Claims {
     const claims = survey.own ?? { sinceMs: survey.nowMs, topics: {} };
     const changed: [string, Declaration][] = [];
+    let { unadopted = [] } = claims;
     for (const topic of topics) {
       const own = this.#declarations.get(topic);
       const claim = entryOf(claims.topics, topic);
       if (own === undefined) continue;
       const isPublished = claim !== undefined && claim.atMs >= own.atMs;
-      const called = isPublished ? claim : withEarlierCalls(own, claim, storedOf(survey, topic));
-      const latest = withHidingMigrations(called, survey);
+      if (isPublished) this.#declarations.onClaimed(topic);
+      const called = isPublished ? claim : this.#joining(topic, own, claim, survey);
+      const migrating = withHidingMigrations(called, survey);
+      const latest = migrating.declaration;
+      unadopted = stillUnadopted(unadopted, migrating, this.#declarations.ownOf(topic)!);
       if (latest !== claim) changed.push([topic, latest]);
-      if (latest !== claim || latest.atMs !== own.atMs) this.#declarations.set(topic, latest);
+      if (JSON.stringify(latest) !== JSON.stringify(own)) this.#declarations.set(topic, latest);
     }
-    if (changed.length === 0) return claims;
-    return { ...claims, topics: { ...claims.topics, ...Object.fromEntries(changed) } };
+    if (changed.length === 0 && unadopted.length === (claims.unadopted?.length ?? 0)) return claims;
+    return { ...claims, topics: { ...claims.topics, ...Object.fromEntries(changed) }, unadopted };
+  }
+
+  #joining(
+    topic: string,
+    own: Declaration,
+    claim: Declaration | undefined,
+    survey: Survey,
+  ): Declaration {
+    const called = withEarlierCalls(own, claim, storedOf(survey, topic));
+    const mayHold = (it: Definition): boolean => this.#declarations.isStartingWith(it);
+    const { declaration, held } = joining(called, claim, survey, mayHold);
+    this.rollCall.addHeldCalls(declaration, held);
+    if (held.length > 0)
+      this.#logger.info(IS_HELD, { topic, tables: held.map((it) => it.table_name).join() });
+    return declaration;
   }
 
   #judge(it: Case): Judgement {

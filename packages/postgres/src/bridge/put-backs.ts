@@ -13,21 +13,24 @@ import type { Definition, StoredDefinition } from '../tables/declarations.ts';
 import { WAY_THROUGH, definitionOf } from './accepted-options.ts';
 import { hasRemoved, hasSet, isRestored, type Case } from './accepted-options.ts';
 import { entryOf, shapesOf, type Survey } from './claims.ts';
-import { hasShown, mayShowMore } from './history.ts';
+import { hasShown, mayShowMore, whyHidden } from './history.ts';
 
 /** The servers of a deploy may start long after its migration. */
 export const DEPLOY_MS = 600_000;
 const UNADOPTED_MAX = 100;
 
 const PUT_BACK = `the database had other options for a table than this app, as after a preview or a restore: the bridge has put them back. ${WAY_THROUGH}`;
-const NOT_ADOPTED = `a script, a migration or a server that has not started had set other options for a table, and no server has made that call since: the bridge has put them back. ${WAY_THROUGH}`;
+const NOT_ADOPTED = `a script, a migration, a server that has not started or an old one that has restarted had set other options for a table, and the servers have not adopted them since: the bridge has put them back. ${WAY_THROUGH}`;
 
 /** An audience for which the database has other options than the wanted ones, or none. */
 export interface Deviation extends AudienceKey {
   readonly stored: StoredDefinition | undefined;
   readonly wanted: Definition | undefined;
-  /** The stored options are an earlier state of this log, a change that no log claims, or those of another log or a restore. */
-  readonly cause: 'own' | 'unclaimed' | 'foreign';
+  /**
+   * The stored options are an earlier state of this log, a change that no log claims, one by a program of release 0.3.0, which
+   * never claims any, or those of another log or a restore.
+   */
+  readonly cause: 'own' | 'unclaimed' | 'undated' | 'foreign';
 }
 
 interface Unadopted {
@@ -52,6 +55,18 @@ export function deviationsOf(it: Situation, wanted: readonly Definition[]): Devi
 const areSame = (one: Definition | undefined, other: Definition | undefined): boolean =>
   one && other ? showsSame(one, other) : one === other;
 
+/** For options that release 0.3.0 has stored. */
+function isOfOtherTimeOrLog(it: Case, stored: StoredDefinition): boolean {
+  const { topic, memory, survey } = it;
+  const shapes = shapesOf(survey);
+  return (
+    isRestored(it) ||
+    (mayShowMore(memory, stored, shapes) && whyHidden(memory, stored, shapes) !== undefined) ||
+    survey.followedInSilence.includes(topic) ||
+    survey.others.some((other) => other.running.includes(topic))
+  );
+}
+
 function causeOf(
   it: Case,
   audience: AudienceKey,
@@ -62,7 +77,8 @@ function causeOf(
   const isOfOtherLog = survey.others.some((log) =>
     stored ? hasSet(log, stored) : hasRemoved(log, audience, memory),
   );
-  if (isOfOtherLog || stored?.setAtMs === null) return 'foreign';
+  if (isOfOtherLog) return 'foreign';
+  if (stored?.setAtMs === null) return isOfOtherTimeOrLog(it, stored) ? 'foreign' : 'undated';
   if ((stored?.setAtMs ?? 0) > memory.latestMs) return 'unclaimed';
   if (isRestored(it)) return 'foreign';
   if (stored === undefined) return 'unclaimed';
@@ -72,7 +88,7 @@ function causeOf(
 
 /** Whether a server that is starting may have hidden something, which a put-back would show again. */
 export function mayReveal({ stored, wanted, cause }: Deviation, survey: Survey): boolean {
-  if (cause !== 'unclaimed' || wanted === undefined) return false;
+  if (cause === 'own' || cause === 'foreign' || wanted === undefined) return false;
   return stored === undefined || mayShowMore({ definitions: [stored] }, wanted, shapesOf(survey));
 }
 
@@ -93,7 +109,7 @@ export class PutBacks {
     const { clock, logger } = this.#port;
     const unclaimed = deviations.filter(({ cause }) => cause === 'unclaimed');
     const isFull = this.#unadopted.size + unclaimed.length > UNADOPTED_MAX;
-    if (isFull || deviations.some(({ cause }) => cause === 'foreign'))
+    if (isFull || deviations.some(({ cause }) => cause === 'foreign' || cause === 'undated'))
       return logger.warn(PUT_BACK, { topic, reason });
     logger.info('the bridge has stored the options that the servers of its log want', { topic });
     const sinceMs = clock.monotonicMs();

@@ -30,6 +30,10 @@ export async function caughtUp(
   while ((await watchTables(sql, port.logger)) === 'blocked') await changes.pause(POLL_MS_MAX);
   while (await isBulkRunning(sql)) await changes.pause(POLL_MS_MAX);
   await cursors.guard.settle(cursors);
+  while (topics.some((it) => cursors.guard.rollCall.isUndecided(it))) {
+    await changes.pause(POLL_MS_MAX);
+    await cursors.guard.settle(cursors);
+  }
   // A round would hide whether a new incarnation of the database has lost something.
   await cursors.poll();
   const [position, first] = await sql.run<[number, Polled]>(

@@ -3,11 +3,12 @@
  *
  * A server that disagrees with an audience puts a *question* into the log's claims, and any server that agrees removes it. So
  * nothing is written while all agree. If the question stays, the server that has asked reports a problem. Later it returns
- * to its own options, unless they may show more.
+ * to its own options, unless they may show more. A server whose call is held (held-calls.ts) returns to them in any case, and sooner.
  */
 import { joinName, tableOfKey, topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
-import { isAmong, isSameAudience, keyOf, showsSame, textOf } from '../tables/declarations.ts';
+import { agreeOn, definitionIn, isAmong, isSameAudience } from '../tables/declarations.ts';
+import { keyOf, namedBy, textOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
 import { isOfLaterMigration } from './hiding-migrations.ts';
@@ -26,7 +27,7 @@ const ABANDONED =
 const WILL_RETURN = `${ABANDONED}: this server returns to its own within a minute`;
 const CANNOT_RETURN = `${ABANDONED}. Those of this server may show what the later ones hide, so it does not return to them: restart a server with the options that you want`;
 const ONLY_MIGRATED =
-  'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, because a server that starts with the earlier one will show it again';
+  'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, or apply the earlier options as a migration';
 
 /** An audience whose options no running server has confirmed. */
 export interface Unwanted extends AudienceKey {
@@ -38,8 +39,8 @@ interface Stance extends AudienceKey {
   readonly question: string;
   /** Undefined if it agrees. */
   readonly problem: string | undefined;
-  /** Set if it disagrees, and may return to its own options. */
-  readonly mayReturn?: boolean;
+  /** Set if it disagrees, and may return to its own options when the question has stayed for so long. */
+  readonly returnMs?: number | undefined;
   /** For how long the question may stay before it is a problem, unless that is `REPORT_MS`. */
   readonly reportMs?: number;
 }
@@ -51,14 +52,10 @@ interface Wait {
   readonly waitedMs: number;
 }
 
-const namedBy = ({ synced, ended }: Declaration): AudienceKey[] => [...synced, ...ended];
-
-const definitionIn = ({ synced }: Declaration, audience: AudienceKey): Definition | undefined =>
-  synced.find((it) => isSameAudience(it, audience));
-
-function agreeOn(audience: AudienceKey, one: Declaration, other: Declaration): boolean {
-  const [first, second] = [one, other].map((it) => definitionIn(it, audience));
-  return first && second ? showsSame(first, second) : first === second;
+/** A call of this server that waits until nobody answers its question. */
+interface Held extends AudienceKey {
+  /** Whether this server has seen the question in the claims, and whether somebody has removed it since. */
+  state: 'new' | 'asked' | 'answered';
 }
 
 const namedByBoth = (one: Declaration, other: Declaration): AudienceKey[] =>
@@ -92,6 +89,8 @@ export class RollCall {
   readonly #port: Pick<BridgePort, 'app' | 'clock'>;
   /** By question. */
   #waits = new Map<string, Wait>();
+  /** By question. */
+  readonly #heldCalls = new Map<string, Held>();
   #heldMs = 0;
 
   constructor(declarations: Declarations, port: Pick<BridgePort, 'app' | 'clock'>) {
@@ -110,6 +109,23 @@ export class RollCall {
       .map(({ stance }) => ({ ...keyOf(stance), problem: stance.problem! }));
   }
 
+  /** Whether this server has yet to learn if a running one wants the options that its held call would replace. */
+  isUndecided(topic: string): boolean {
+    return [...this.#heldCalls.values()].some(
+      (it) => it.topic === topic && it.state !== 'answered',
+    );
+  }
+
+  isHeld(audience: AudienceKey): boolean {
+    return isAmong([...this.#heldCalls.values()], audience);
+  }
+
+  /** `claim` has the options that stay in force instead of this server's calls for these audiences. */
+  addHeldCalls(claim: Declaration, audiences: readonly AudienceKey[]): void {
+    for (const it of audiences)
+      this.#heldCalls.set(questionOfCall(claim, it), { ...it, state: 'new' });
+  }
+
   /** Asks, answers, and returns to the own options. The result is the claims to publish, or undefined if they stay. */
   hold(claims: Claims, survey: Survey, topics: readonly string[]): Claims | undefined {
     const nowMs = this.#port.clock.monotonicMs();
@@ -121,7 +137,9 @@ export class RollCall {
     for (const topic of topics) {
       const asked = entryOf(claims.questions, topic) ?? {};
       const questions = this.#stillAsked(asked, claims, topic);
-      for (const stance of this.#stancesOn(topic, claims, survey)) {
+      const stances = this.#stancesOn(topic, claims, survey);
+      this.#reviewHeldCalls(topic, stances, asked);
+      for (const stance of stances) {
         const { question, problem } = stance;
         if (problem === undefined) {
           delete questions[question];
@@ -138,6 +156,22 @@ export class RollCall {
       if (declaration) next = { ...next, topics: { ...next.topics, [topic]: declaration } };
     }
     return next === claims ? undefined : next;
+  }
+
+  #reviewHeldCalls(
+    topic: string,
+    stances: readonly Stance[],
+    asked: Readonly<Record<string, number>>,
+  ): void {
+    for (const [question, held] of this.#heldCalls) {
+      if (held.topic !== topic) continue;
+      const stance = stances.find((it) => it.question === question);
+      const isAsked = Object.hasOwn(asked, question);
+      if (stance?.problem === undefined) this.#heldCalls.delete(question);
+      else if (stance.returnMs === undefined) held.state = 'answered';
+      else if (held.state === 'new' && isAsked) held.state = 'asked';
+      else if (held.state === 'asked' && !isAsked) held.state = 'answered';
+    }
   }
 
   /** Leaves out the questions about options that have been replaced since. */
@@ -158,12 +192,40 @@ export class RollCall {
     const own = this.#declarations.ownOf(topic);
     const claim = entryOf(claims.topics, topic);
     const ofCalls =
-      own && claim ? namedByBoth(own, claim).map((it) => stanceOnCall(it, own, claim, survey)) : [];
+      own && claim
+        ? namedByBoth(own, claim).map((it) => this.#stanceOnCall(it, own, claim, survey))
+        : [];
     const disputed = ofCalls.filter(({ problem }) => problem !== undefined);
     const others = (entryOf(claims.accepted, topic)?.definitions ?? []).filter(
       (it) => !isAmong(disputed, it),
     );
     return [...ofCalls, ...others.flatMap((it) => this.#stanceOnVersion(it) ?? [])];
+  }
+
+  #stanceOnCall(
+    audience: AudienceKey,
+    own: Declaration,
+    claim: Declaration,
+    survey: Survey,
+  ): Stance {
+    const about = { ...keyOf(audience), question: questionOfCall(claim, audience) };
+    if (agreeOn(audience, own, claim)) return { ...about, problem: undefined };
+    const wanted = definitionIn(own, audience);
+    const shapes = shapesOf(survey);
+    // Without the columns of its table, a whole row would count as showing nothing.
+    const mayReturn =
+      wanted === undefined ||
+      (shapes.has(wanted.table_name) &&
+        !mayShowMore({ definitions: claim.synced }, wanted, shapes));
+    if (mayReturn) return { ...about, returnMs: RETURN_MS, problem: WILL_RETURN };
+    const isHeld = this.#heldCalls.has(about.question);
+    const isOfMigration =
+      isAmong(survey.own?.unadopted ?? [], audience) ||
+      survey.stored.some((it) => isSameAudience(it, audience) && isOfLaterMigration(it, claim));
+    if (isOfMigration)
+      return { ...about, problem: ONLY_MIGRATED, reportMs: isHeld ? REPORT_MS : DEPLOY_MS };
+    if (isHeld) return { ...about, returnMs: REPORT_MS, problem: WILL_RETURN, reportMs: RETURN_MS };
+    return { ...about, problem: CANNOT_RETURN };
   }
 
   /** A migration, or a call that this server does not make, can also leave rows that no server can read. */
@@ -184,7 +246,7 @@ export class RollCall {
     if (own === undefined || claim === undefined) return undefined;
     if (wasGivenUp(claim, own)) return { ...claim.abandoned!, atMs: claim.atMs + 1 };
     const due = [...this.#waits.values()]
-      .filter((it) => it.stance.topic === topic && it.stance.mayReturn && it.waitedMs >= RETURN_MS)
+      .filter((it) => it.stance.topic === topic && it.waitedMs >= (it.stance.returnMs ?? Infinity))
       .map(({ stance }) => stance);
     return due.length > 0 ? returning(claim, own, due) : undefined;
   }
@@ -197,24 +259,3 @@ function questionOfCall(claim: Declaration, audience: AudienceKey): string {
 
 const questionOfVersion = (definition: Definition): string =>
   `has version ${definition.version} of ${JSON.stringify(keyOf(definition))}`;
-
-function stanceOnCall(
-  audience: AudienceKey,
-  own: Declaration,
-  claim: Declaration,
-  survey: Survey,
-): Stance {
-  const about = { ...keyOf(audience), question: questionOfCall(claim, audience) };
-  if (agreeOn(audience, own, claim)) return { ...about, problem: undefined };
-  const wanted = definitionIn(own, audience);
-  const shapes = shapesOf(survey);
-  // Without the columns of its table, a whole row would count as showing nothing.
-  const mayReturn =
-    wanted === undefined ||
-    (shapes.has(wanted.table_name) && !mayShowMore({ definitions: claim.synced }, wanted, shapes));
-  const isOfMigration = survey.stored.some(
-    (it) => isSameAudience(it, audience) && isOfLaterMigration(it, claim),
-  );
-  if (isOfMigration && !mayReturn) return { ...about, problem: ONLY_MIGRATED, reportMs: DEPLOY_MS };
-  return { ...about, mayReturn, problem: mayReturn ? WILL_RETURN : CANNOT_RETURN };
-}

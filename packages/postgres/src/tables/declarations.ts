@@ -72,6 +72,18 @@ export const showsSame = (a: Definition, b: Definition): boolean =>
 export const textOf = (definition: Definition): string =>
   JSON.stringify([keyOf(definition), ...SHOWING.map((it) => definition[it])]);
 
+export const namedBy = ({ synced, ended }: Declaration): AudienceKey[] => [...synced, ...ended];
+
+export const definitionIn = (
+  { synced }: Declaration,
+  audience: AudienceKey,
+): Definition | undefined => synced.find((it) => isSameAudience(it, audience));
+
+export function agreeOn(audience: AudienceKey, one: Declaration, other: Declaration): boolean {
+  const [first, second] = [one, other].map((it) => definitionIn(it, audience));
+  return first && second ? showsSame(first, second) : first === second;
+}
+
 /** Both lists are of one topic. Undefined if they agree. */
 export function differencesOf(
   wanted: readonly Definition[],
@@ -104,6 +116,8 @@ export class Declarations {
   readonly #byTopic = new Map<string, Declaration>();
   /** Only what the calls of this process have said, without what it has taken over from later servers. */
   readonly #ownByTopic = new Map<string, Declaration>();
+  /** The audiences for which this process has made its first call since a bridge last found its declaration in the log's claims. */
+  #starting: AudienceKey[] = [];
   #runningCalls = 0;
 
   get topics(): string[] {
@@ -127,7 +141,18 @@ export class Declarations {
     this.#byTopic.set(topic, declaration);
   }
 
+  /** Whether this process has started with these options, and its log has not dealt with that yet. */
+  isStartingWith(definition: Definition): boolean {
+    const own = this.ownOf(definition.topic)?.synced ?? [];
+    return isAmong(this.#starting, definition) && own.some((it) => showsSame(it, definition));
+  }
+
+  onClaimed(topic: string): void {
+    this.#starting = this.#starting.filter((it) => it.topic !== topic);
+  }
+
   clear(): void {
+    this.#starting = [];
     this.#byTopic.clear();
     this.#ownByTopic.clear();
   }
@@ -142,6 +167,9 @@ export class Declarations {
   }
 
   add(topic: string, said: Said): void {
+    const own = this.ownOf(topic);
+    const { synced } = said;
+    if (synced && !(own && isAmong(namedBy(own), synced))) this.#starting.push(keyOf(synced));
     for (const all of [this.#byTopic, this.#ownByTopic])
       all.set(topic, withSaid(all.get(topic), said));
   }

@@ -1,0 +1,60 @@
+/**
+ * A server that starts with earlier options may be part of a rollback, or an old one that restarts during a deploy. In the second
+ * case a new server may be writing what those options must not show. So such a call is *held*: the log keeps the options that are
+ * in force until a roll call (roll-call.ts) finds that no running server wants them.
+ */
+import type { AudienceKey } from '../tables/audience.ts';
+import { agreeOn, isAmong, keyOf, namedBy, showsSame } from '../tables/declarations.ts';
+import type { Declaration, Definition } from '../tables/declarations.ts';
+import { definitionOf } from './accepted-options.ts';
+import { entryOf, shapesOf, type Survey } from './claims.ts';
+import { cameBefore, hasShown, mayShowMore } from './history.ts';
+
+export interface Joined {
+  /** What the log may claim. */
+  readonly declaration: Declaration;
+  readonly held: readonly AudienceKey[];
+}
+
+/** Undefined if the audience is ended. */
+function inForce(audience: AudienceKey, survey: Survey): Definition | undefined {
+  const claim = entryOf(survey.own?.topics, audience.topic);
+  if (claim && isAmong(namedBy(claim), audience)) return definitionOf(claim.synced, audience);
+  return definitionOf(entryOf(survey.own?.accepted, audience.topic)?.definitions ?? [], audience);
+}
+
+function goesBack(called: Definition, survey: Survey): boolean {
+  const shown = entryOf(survey.own?.accepted, called.topic);
+  const present = inForce(called, survey);
+  const shapes = shapesOf(survey);
+  if (shown === undefined || (present && showsSame(present, called))) return false;
+  if (!mayShowMore({ definitions: present ? [present] : [] }, called, shapes)) return false;
+  // The log has yet to accept the options in force.
+  if (shown.definitions.some((it) => showsSame(it, called))) return true;
+  if (!hasShown(shown, called)) return false;
+  // If each hides something that the other shows, the options of the later release hold, as in any deploy.
+  const hidesToo = present && mayShowMore({ definitions: [called] }, present, shapes);
+  return !hidesToo || cameBefore(shown, called, present);
+}
+
+function saysSame(one: Declaration, other: Declaration): boolean {
+  const named = namedBy(other);
+  const isSame = (it: AudienceKey): boolean => isAmong(named, it) && agreeOn(it, one, other);
+  return namedBy(one).every(isSame);
+}
+
+/** For a declaration that is later than the log's claim. `mayHold` tells the calls with which this process has started. */
+export function joining(
+  own: Declaration,
+  claim: Declaration | undefined,
+  survey: Survey,
+  mayHold: (called: Definition) => boolean,
+): Joined {
+  const held = own.synced.filter((it) => mayHold(it) && goesBack(it, survey));
+  const synced = own.synced.flatMap((it) => (held.includes(it) ? (inForce(it, survey) ?? []) : it));
+  const ended = [...own.ended, ...held.filter((it) => !isAmong(synced, it)).map(keyOf)];
+  const declaration = { ...own, synced, ended };
+  // A restart that changes nothing must not overtake a new server whose bridge has yet to start.
+  const atMs = claim && saysSame(declaration, claim) ? claim.atMs + 1 : own.atMs;
+  return { declaration: { ...declaration, atMs }, held: held.map(keyOf) };
+}
