@@ -42,17 +42,17 @@ export async function abortDeploy(folder: string): Promise<void> {
   dump(server.urlOf(), folder);
 }
 
-/** A migration has set `NARROW` under a server that wants `WIDE`. */
+/** A migration has hidden the column `n` under a server that wants `NARROW`. */
 export async function leaveUnadopted(folder: string): Promise<void> {
   await using server = await startPostgres(await freePort());
   const pool = poolOf(server.urlOf());
   const db = postgres(pool);
   await pool.query(TABLE);
-  await db.syncTable('items', WIDE);
+  await db.syncTable('items', NARROW);
   await using broker = await startBroker({ app: shopApp(db), port: 0, dataDir: `${folder}/data` });
   const bridge = db.bridge(broker);
   await bridge.caughtUp();
-  await pool.query(await db.sql.syncTable('items', NARROW));
+  await pool.query(await db.sql.syncTable('items', { ...ITEMS, value: BLANK.value }));
   await bridge.caughtUp();
   await bridge.stop();
   dump(server.urlOf(), folder);

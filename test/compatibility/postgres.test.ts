@@ -21,7 +21,7 @@ import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
-import { BLANK } from './postgres-setbacks.ts';
+import { BLANK, NARROW } from './postgres-setbacks.ts';
 import { SHAPE } from './postgres-shape.ts';
 import { ITEMS, LABELS, LABELS_TABLE, STOCK_PATH, add, shopApp } from './postgres-shop.ts';
 import { staffIn } from './postgres-staff.ts';
@@ -200,6 +200,15 @@ it('a server answers the open question of 7d958c18, and leaves the abandoned opt
   expect(await inClaims('items.abandoned')).toHaveLength(1);
   expect((await room.read('items')).map(({ value }) => value)).toEqual([{ n: 0 }]);
   expect((await bridge.status()).tables).toMatchObject([{ problem: null }, { problem: null }]);
+});
+
+it('an old server that restarts does not take back the migration of ff7abc11', async () => {
+  const { pool, db, serve } = await open('unadopted-ff7abc11');
+  await watchTables(pool, quietLogger('shop'));
+  await db.syncTable('items', NARROW);
+  const { bridge, room } = await serve();
+  await bridge.caughtUp();
+  expect((await room.read('items')).map(({ value }) => value)).toEqual([{}]);
 });
 
 it('the calls and the cursors of 3ecaa0e2 show what a restored log lacks', async () => {

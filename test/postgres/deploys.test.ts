@@ -21,6 +21,7 @@ const app = defineApp({
 });
 const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('status', status)" };
 const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
+const OTHER = { ...NARROW, value: "jsonb_build_object('status', status, 'owner', owner)" };
 const PAUSED = 'the topic pauses';
 
 let server: PostgresServer;
@@ -39,8 +40,8 @@ async function start() {
     return pool;
   }
   const pool = newPool();
-  await pool.query(`create table orders (id int primary key, status text, price int);
-    insert into orders values (1, 'open', 1)`);
+  await pool.query(`create table orders (id int primary key, status text, price int, owner text);
+    insert into orders values (1, 'open', 1, 'ann')`);
   const broker = await startBroker({ port: 0 });
   onTestFinished(() => broker.stop());
   const warnings: string[] = [];
@@ -179,6 +180,7 @@ async function start() {
 }
 
 const HIDDEN = { status: 'open' };
+const OF_OWNER = { status: 'open', owner: 'ann' };
 const SHOWN = { status: 'open', price: 1 };
 
 it.each(['before', 'after'])(
@@ -281,8 +283,7 @@ it.each(['a column', 'the audience', 'a column, and added another'])(
   'shows nothing more if an old server restarts while a new one runs that has hidden %s',
   async (what) => {
     const { warnings, written, newServer, running, setPrice, pass } = await start();
-    const added = { ...NARROW, value: "jsonb_build_object('status', status, 'id', id)" };
-    const [options, row] = what === 'a column' ? [NARROW, HIDDEN] : [added, { ...HIDDEN, id: 1 }];
+    const [options, row] = what === 'a column' ? [NARROW, HIDDEN] : [OTHER, OF_OWNER];
     const old = await running(WIDE);
     const next = await newServer();
     await (what === 'the audience' ? next.end() : next.call(options));
@@ -329,11 +330,10 @@ it('lets no restart of an old server overtake a new one whose bridge has yet to 
 
 it('repeats a deploy at once after its rollback, although it shows a column that the rollback has hidden', async () => {
   const { running, rolledBack } = await start();
-  const added = { ...NARROW, value: "jsonb_build_object('status', status, 'id', id)" };
-  for (const options of [WIDE, added]) await (await running(options)).stop();
+  for (const options of [WIDE, OTHER]) await (await running(options)).stop();
   const old = await rolledBack(WIDE);
   expect(await old.row()).toEqual(SHOWN);
-  expect(await (await running(added)).row()).toEqual({ ...HIDDEN, id: 1 });
+  expect(await (await running(OTHER)).row()).toEqual(OF_OWNER);
 });
 
 it('follows a running server at once if that changes its own call', async () => {
