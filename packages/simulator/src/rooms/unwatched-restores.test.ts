@@ -3,7 +3,7 @@ import { Admin, Consumer, Producer } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { describe, expect, it } from 'vitest';
 import { ROOM } from '../testing/attachment-world.ts';
-import { whileStopped } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import { hideFields, watched } from '../testing/client-page.ts';
 import {
   PATIENCE_MS,
@@ -15,6 +15,7 @@ import {
   start,
   tasks,
 } from '../testing/private-rows-world.ts';
+import type { RoomsWorld } from './rooms-world.ts';
 import { WALL_ORIGIN_MS } from '../time/virtual-clock.ts';
 import { startClient } from '../workload/client-host.ts';
 
@@ -22,8 +23,11 @@ const MINUTE_MS = 60_000;
 const STATE = 'odradek.rooms.app.state';
 const EAGER = { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' };
 
-async function startStage(layout?: { servers: number; sharesPartitions: boolean }) {
-  const stage = await start({ isNoted: false, layout });
+async function startStage(
+  layout?: { servers: number; sharesPartitions: boolean },
+  isNoted = false,
+) {
+  const stage = await start({ isNoted, layout });
   const { world, run, onServer, ann, bob } = stage;
   const server = world.servers[0]!;
   const newCluster = () => startClient(world.environment, 'admin', world.newName('admin')).cluster;
@@ -69,6 +73,20 @@ async function startStage(layout?: { servers: number; sharesPartitions: boolean 
     return keys.filter((key) => key.startsWith('\u0000watches/'));
   }
 
+  /** Leaves the state topic as servers of 0.3.0 do. */
+  async function deleteNotes(): Promise<void> {
+    const producer = new Producer(newCluster());
+    for (const key of new Set(await writtenNotes()))
+      await run(producer.send(STATE, { key: utf8Encode(key), value: null }));
+  }
+
+  /** Afterwards Bob's writes do not say that a server which notes its watches has served him. */
+  async function serveAsEarlierRelease(): Promise<void> {
+    bob.page.setOffline(true);
+    bob.page.onConnection = (connection) => hideFields(connection, ['highMs']);
+    await bob.comeBack();
+  }
+
   async function restart(): Promise<void> {
     await run(server.stop());
     server.start();
@@ -89,7 +107,7 @@ async function startStage(layout?: { servers: number; sharesPartitions: boolean 
   const rebuild = () => whileStopped(world, async () => server.store.lose());
   return {
     ...{ ...stage, server, produce, publish, writeSecrets, compact, rebuild, restart },
-    ...{ writtenNotes, expectRefused, expectStored },
+    ...{ writtenNotes, deleteNotes, serveAsEarlierRelease, expectRefused, expectStored },
   };
 }
 
@@ -98,6 +116,21 @@ describe('a pending write under a view is refused', () => {
     const stage = await startStage();
     await stage.writeSecrets();
     await stage.restore();
+    stage.server.kill();
+    await stage.compact(stage.produce);
+    await stage.rebuild();
+    await stage.expectRefused();
+  });
+
+  it('also then if its page does not say who has served it', async () => {
+    const stage = await startStage();
+    // A backup without any note would look like one from before the upgrade.
+    await stage.world.wait(MINUTE_MS);
+    const restore = await backUp(stage.world);
+    await stage.serveAsEarlierRelease();
+    await stage.writeSecrets();
+    stage.ann.page.setOffline(true);
+    await restore();
     stage.server.kill();
     await stage.compact(stage.produce);
     await stage.rebuild();
@@ -208,12 +241,10 @@ describe('a pending write under a view is stored', () => {
 
   it('after compaction, if a server of 0.3.0 has given the position and has noted nothing', async () => {
     const stage = await startStage();
-    const { page } = stage.bob;
-    page.setOffline(true);
-    page.onConnection = (connection) => hideFields(connection, ['highMs']);
-    await stage.bob.comeBack();
+    await stage.serveAsEarlierRelease();
     await stage.writeSecrets();
     stage.server.kill();
+    await stage.deleteNotes();
     await stage.compact(stage.produce);
     await stage.rebuild();
     await stage.expectStored();
@@ -288,6 +319,53 @@ describe('a pending write under a view is stored', () => {
     await stage.restart();
     await stage.compact();
     await stage.expectStored();
+  });
+});
+
+describe("the server's log", () => {
+  const UNNOTED = 'no recent `odradek restore` is noted';
+  const DOUBTFUL = 'the page does not resend it';
+  const logOf = (world: RoomsWorld): string => JSON.stringify(world.trace.lastLines('s1'));
+
+  it.each([
+    ['written', 'ann', false],
+    ['written', 'ann', true],
+    ['only read', 'bob', false],
+    ['only read', 'bob', true],
+  ] as const)(
+    'tells of a restore whose lost record a page has %s, unless it is noted (%s, %s)',
+    async (_, user, isNoted) => {
+      const stage = await startStage(undefined, isNoted);
+      await stage.accepted(stage.ann.room.update(tasks, 'a', { isPrivate: true }));
+      await stage.world.wait(2000);
+      await stage.restore();
+      await stage[user].comeBack();
+      expect(logOf(stage.world).includes(UNNOTED)).toBe(!isNoted);
+    },
+  );
+
+  it('tells of a write that may be lost if its offset was compacted before any server ran', async () => {
+    const stage = await startStage(undefined, true);
+    await stage.accepted(stage.ann.room.publish(tasks, { key: 'b', value: {} }));
+    await stage.world.wait(2000);
+    await stage.restore();
+    stage.server.kill();
+    await stage.compact(stage.produce);
+    await stage.rebuild();
+    await stage.ann.comeBack();
+    expect(logOf(stage.world)).toContain(DOUBTFUL);
+  });
+
+  it('says nothing of a compacted write that the backup has had', async () => {
+    const stage = await startStage();
+    await stage.accepted(stage.ann.room.publish(tasks, { key: 'a', value: {} }));
+    await stage.compact();
+    stage.ann.page.setOffline(true);
+    await (
+      await backUp(stage.world, { isNoted: true })
+    )();
+    await stage.ann.comeBack();
+    expect(logOf(stage.world)).not.toMatch(/restore/);
   });
 });
 

@@ -150,7 +150,7 @@ export class PageChecks {
     // A page that hears of a deletion in one topic asks about all others, which that may not have reached yet.
     const deleted = afterDeletion(services, claim.room);
     if (deleted) await deleted;
-    const logged = await verify(services.logs, claim);
+    const logged = await verify(services.logs, claim, services.warnings);
     const untilMs = await restartedMs(services, claim.topic);
     const verification = { ...logged, restartedMs: untilMs };
     const afterMs = Math.max(logged.voidUpToMs ?? -1, services.clock.wallTimeMs() - DOUBTED_MS);

@@ -1,6 +1,8 @@
 /** Compares what a page was once told with the log as it is now, which may have been restored from a backup. */
 import { DENIED_MS, type FromServer, type MessageOf, type Receipt } from '../../wire/messages.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
 import type { FollowedPartition } from './followed-partition.ts';
+import { reportIfDoubtful, reportIfUnnoted } from './restore-reports.ts';
 import type { RoomLogs } from './room-logs.ts';
 
 /** A room of the state topic that no page can name. Its rows have the times of erasures, by `TOPIC|AUTHOR`. */
@@ -21,19 +23,28 @@ export interface Claim {
 }
 
 /** A restore removes the end of a log. So behind a write that is there, all earlier ones are. */
-export async function verify(logs: RoomLogs, claim: Claim): Promise<Verification> {
+export async function verify(
+  logs: RoomLogs,
+  claim: Claim,
+  warnings: RareWarnings,
+): Promise<Verification> {
   const { partition } = logs.of(claim.topic, claim.room);
   // Only once, because the proof that the log lacks an offset can take a second.
   await partition.reach(Math.max(-1, ...claim.receipts.map(([, offset]) => offset)));
   const voidUpToMs = await deletedMs(logs, claim, claim.author);
+  const lane = { partition, room: claim.room };
   let lost = 0;
   for (const receipt of claim.receipts) {
-    if (receipt[2] <= (voidUpToMs ?? -1) || !(await isLost(partition, claim, receipt))) break;
+    if (receipt[2] <= (voidUpToMs ?? -1)) break;
+    const fate = await fateOf(partition, claim, receipt);
+    if (fate === 'compacted') void reportIfDoubtful(warnings, lane, receipt[2]);
+    if (fate !== 'lost') break;
     lost++;
   }
   if (claim.isDenied)
     return { lost, ...(lost > 0 && { isRecreated: true }), voidUpToMs: DENIED_MS };
   const isRecreated = lost > 0 && claim.receipts[0]![2] < ((await logs.createdMs(partition)) ?? 0);
+  if (lost > 0 && !isRecreated) void reportIfUnnoted(warnings, lane);
   return { lost, ...(isRecreated && { isRecreated }), voidUpToMs };
 }
 
@@ -64,20 +75,19 @@ export const erasedMs = async (
 export const noteErasure = (logs: RoomLogs, topic: string, author: string): Promise<void> =>
   logs.changeState(ERASURES, `${topic}|${author}`, () => '{}');
 
-async function isLost(
+async function fateOf(
   partition: FollowedPartition,
   { room, writer }: Claim,
   [sequence, offset, acceptedMs]: Receipt,
-): Promise<boolean> {
+): Promise<'stored' | 'compacted' | 'lost'> {
   const isInLog = offset < partition.nextOffset;
   const found = await partition.ask((store) => store.writes.find(room, writer, sequence));
-  if (typeof found === 'object') return false;
-  if (!isInLog) return true;
-  if (offset < partition.logStart) return false;
-  if (partition.knowsWriteAt(offset)) return true;
+  if (typeof found === 'object') return 'stored';
+  if (!isInLog) return 'lost';
+  if (offset < partition.logStart) return 'stored';
+  if (partition.knowsWriteAt(offset)) return 'lost';
   // The store was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
-  if ((await partition.readAll([offset])).some(({ mark }) => mark !== 'gap')) return true;
-  return (
-    (await partition.landmarks?.isOtherThan({ writer, sequence }, offset, acceptedMs)) ?? false
-  );
+  if ((await partition.readAll([offset])).some(({ mark }) => mark !== 'gap')) return 'lost';
+  const isOther = await partition.landmarks?.isOtherThan({ writer, sequence }, offset, acceptedMs);
+  return isOther ? 'lost' : 'compacted';
 }

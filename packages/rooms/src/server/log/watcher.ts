@@ -144,11 +144,15 @@ export class Watcher {
     const { notes } = this.#parts;
     const second = secondOf(boundMs);
     const isCover = (watch: Watch): boolean => covers(watch, offset, second);
-    if (this.#watches.some(isCover) || (await notes.upTo(second)).some(isCover)) return false;
+    if (this.#watches.some(isCover)) return false;
+    const earlier = await notes.upTo(second);
+    if (earlier.some(isCover)) return false;
     const next = (await notes.firstAfter(second)) ?? this.#watches.find((it) => it.second > second);
     // A program can give its record any time, so only that of a server is proof.
     const lacksProof = record === undefined || !isOfServer(record);
-    if (next === undefined || offset < next.from) return isWatched && lacksProof;
+    // A page of 0.3.0 does not say who has served it. Only a position from before the upgrade needs no note.
+    if (next === undefined || offset < next.from)
+      return (isWatched || earlier.length > 0) && lacksProof;
     if (next.jumpedFrom === undefined) return lacksProof;
     // No page was served in the time that the clock has skipped. Before that, the jump may have been a mere sleep of the machine.
     return second > next.jumpedFrom || record === undefined;

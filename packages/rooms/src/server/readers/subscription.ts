@@ -12,6 +12,7 @@ import { asSent, changeIn } from '../log/change-marks.ts';
 import { recentEventsSince } from '../log/current-events.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { RoomListener } from '../log/record-router.ts';
+import { reportIfUnnoted } from '../log/restore-reports.ts';
 import type { SavedRequest } from './saved-request.ts';
 import { RoomRead, type Attempt, type ReadParts } from './room-read.ts';
 
@@ -223,7 +224,11 @@ export class Subscription extends RoomRead implements RoomListener {
 
   async #whyUnusable({ offset, timestampMs }: Position): Promise<ResetCause | undefined> {
     const { membership, partition } = this.parts;
-    if (!(await partition.reach(offset, this.proofCount))) return 'changed';
+    if (!(await partition.reach(offset, this.proofCount))) {
+      const lost = { partition, room: membership.room };
+      void reportIfUnnoted(membership.page.services.warnings, lost);
+      return 'changed';
+    }
     const [{ deletedAt, changedAt, erasedAt }, isThere] = await partition.ask(
       ({ rooms, events }) =>
         [rooms.get(membership.room), events.has(membership.room, offset, timestampMs)] as const,

@@ -8,6 +8,7 @@ import type { Position } from '../../../records/room-record.ts';
 import type { RoomStore } from '../../../store/state/room-store.ts';
 import type { View } from '../../admission/views.ts';
 import type { LogRecord } from '../../log/log-record.ts';
+import { reportIfUnnoted } from '../../log/restore-reports.ts';
 import { COSTS } from '../../users/accounts.ts';
 import { isShownAlike } from '../ancestor-effect.ts';
 import type { QueryUsage, TableLender } from '../recipient.ts';
@@ -481,6 +482,7 @@ export class LiveQuery
       after === undefined ||
       after < partition.nextOffset ||
       (await attempt.step(() => partition.reach(after, this.proofCount)));
+    if (!isInLog) void reportIfUnnoted(page.services.warnings, { partition, room });
     const user = isViewed ? await page.user() : undefined;
     const unviewed = this.actorKind ? actorViewOf(await this.showing!) : SHOW_ALL;
     const plain = user ? viewFor(page.services, user, this.#sender, selection!) : unviewed;
