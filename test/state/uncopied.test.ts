@@ -3,17 +3,19 @@
  * The local broker runs in this process, and a test can pause its mirror.
  */
 import { createCollection } from '@tanstack/db';
-import { Admin, Bus, Producer, listOffsets, topic } from '@odradek/client';
+import { Admin, Bus, Producer, listOffsets, topic, type Cluster } from '@odradek/client';
 import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import { view } from '@odradek/state';
 import { topicCollection } from '@odradek/state/tanstack-db';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { UNCOPIED_MAX } from '../../packages/client/src/outbox/uncopied.ts';
+import { Snapshots } from '../../packages/state/src/snapshots.ts';
 import { OutboxSetup, text } from '../outbox/outbox-setup.ts';
 import { startMirroring } from '../support/mirroring-broker.ts';
 
 const sales = topic<string, number>('sales');
 const EARLIEST = -2;
+const LATEST = -1;
 
 async function start(partitions = 1) {
   const setup = await OutboxSetup.start();
@@ -150,9 +152,27 @@ it('a view drops sent records when the server has lost their topic', async () =>
   expect((await sum()).total.getSnapshot()).toBe(0);
 });
 
-it('a view has a record once that the copy has got, while the answer to the sender is held up', async () => {
-  const { setup, first, server, sum, untilCopied } = await start();
-  const before = await sum();
+it('a view is ready without the sent records that the server has deleted before the copy could get them', async () => {
+  const { admin, send, load, pause } = await start();
+  pause(true);
+  await send(5);
+  await admin.deleteRecords([{ topic: sales.name, partition: 0, offset: 5 }]);
+  let settle!: (exists: boolean) => void;
+  const settled = new Promise<boolean>((resolve) => (settle = resolve));
+  const bus = { ...(await load()), mirrored: () => settled };
+  const total = view({ bus, topic: sales, initial: 0, reduce: (n, it) => n + it.value });
+  onTestFinished(() => total.close());
+  await expect.poll(total.getSnapshot).toBe(5);
+  pause(false);
+  const copyStart = async () => (await listOffsets(bus.cluster, sales.name, [0], EARLIEST)).get(0);
+  await expect.poll(copyStart).toBe(5);
+  settle(true);
+  await total.ready;
+  expect(total.getSnapshot()).toBe(0);
+});
+
+/** Keeps the answers to produce requests from their sender, until the result is called. */
+function holdAnswers(server: Cluster): () => void {
   const ask = server.ask.bind(server);
   let release!: () => void;
   const released = new Promise<void>((resolve) => (release = resolve));
@@ -161,6 +181,13 @@ it('a view has a record once that the copy has got, while the answer to the send
     if (api.request.info.name === 'ProduceRequest') await released;
     return answer;
   };
+  return release;
+}
+
+it('a view has a record once that the copy has got, while the answer to the sender is held up', async () => {
+  const { setup, first, server, sum, untilCopied } = await start();
+  const before = await sum();
+  const release = holdAnswers(server);
   await first.append(sales.name, { value: text('1') });
   await expect.poll(before.total.getSnapshot).toBe(1);
   await untilCopied();
@@ -176,4 +203,29 @@ it('a view has a record once that the copy has got, while the answer to the send
   await first.flush();
   await first.append(sales.name, { value: text('1000') });
   for (const { total } of [before, after]) await expect.poll(total.getSnapshot).toBe(1_101);
+});
+
+it('a view stores no snapshot that has a record which is still pending', async () => {
+  const { setup, first, server, sum } = await start();
+  const save = vi.fn<() => Promise<void>>(async () => {});
+  const snapshots = { load: async () => undefined, save, close: async () => {} };
+  const spy = vi.spyOn(Snapshots, 'of').mockReturnValue(snapshots as never);
+  onTestFinished(() => spy.mockRestore());
+  const { total } = await sum();
+  const release = holdAnswers(server);
+  await first.append(sales.name, { value: text('1') });
+  await expect
+    .poll(async () => (await listOffsets(server, sales.name, [0], LATEST)).get(0))
+    .toBe(1);
+  await using other = new Producer(setup.serverCluster());
+  await Promise.all(
+    Array.from({ length: 1_000 }, () => other.send(sales.name, { value: text('1') })),
+  );
+  await expect.poll(total.getSnapshot).toBe(1_001);
+  expect(save).not.toHaveBeenCalled();
+
+  release();
+  await first.flush();
+  await other.send(sales.name, { value: text('1') });
+  await expect.poll(() => save.mock.calls.length).toBe(1);
 });
