@@ -22,6 +22,7 @@ const app = defineApp({
 const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('status', status)" };
 const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
 const OTHER = { ...NARROW, value: "jsonb_build_object('status', status, 'owner', owner)" };
+const ELSEWHERE = { ...NARROW, name: 'other', room: "'nowhere'", key: 'id + 1' };
 const PAUSED = 'the topic pauses';
 
 let server: PostgresServer;
@@ -303,16 +304,14 @@ it.each(['a column', 'the audience', 'a column, and added another'])(
 
 it('holds the call of an old server that has started its bridge first, and makes two calls', async () => {
   const { written, newServer, running, setPrice, pass } = await start();
-  const other = { ...NARROW, name: 'other', room: "'nowhere'", key: 'id + 1' };
   await (await running(WIDE)).stop();
   const next = await running(NARROW);
-  await next.call(other);
+  await next.call(ELSEWHERE);
   const restarted = await newServer();
   await restarted.startBridge();
-  for (const options of [other, WIDE]) {
-    await restarted.call(options);
-    await restarted.caughtUp();
-  }
+  await restarted.call(ELSEWHERE);
+  await restarted.caughtUp();
+  await restarted.call(WIDE);
   await setPrice(2);
   await pass(30_000, next, restarted);
   expect(written).toEqual([SHOWN, HIDDEN]);
@@ -320,10 +319,15 @@ it('holds the call of an old server that has started its bridge first, and makes
 
 it('lets no restart of an old server overtake a new one whose bridge has yet to start', async () => {
   const { newServer, running } = await start();
-  await (await running(WIDE)).stop();
+  const old = await running(WIDE);
+  await old.call(ELSEWHERE);
+  await old.caughtUp();
+  await old.stop();
   const next = await newServer();
   await next.call(NARROW);
   const restarted = await running(WIDE);
+  await restarted.call(ELSEWHERE);
+  await restarted.caughtUp();
   await next.startBridge();
   expect([await next.row(), await restarted.row()]).toEqual([HIDDEN, HIDDEN]);
 });
@@ -366,6 +370,16 @@ it('keeps hidden what a migration has hidden, until its servers are rolled back'
   expect([await next.row(), written, warnings]).toEqual([HIDDEN, [SHOWN, HIDDEN], []]);
   await next.stop();
   expect(await (await rolledBack(WIDE)).row()).toEqual({ ...SHOWN, price: 2 });
+});
+
+it('tells old servers to restart after an aborted deploy that has adopted a migration', async () => {
+  const { running, migrate, pass } = await start();
+  const old = await running(WIDE);
+  await migrate(NARROW);
+  await old.caughtUp();
+  await (await running(NARROW)).stop();
+  await pass(20_000, old);
+  expect(JSON.stringify(await old.status())).toContain('restart a server');
 });
 
 it('lets only a migration take back a migration that no server has adopted', async () => {

@@ -4,7 +4,7 @@
  * in force until a roll call (roll-call.ts) finds that no running server wants them.
  */
 import type { AudienceKey } from '../tables/audience.ts';
-import { agreeOn, isAmong, keyOf, namedBy, showsSame } from '../tables/declarations.ts';
+import { isAmong, keyOf, namedBy, showsSame } from '../tables/declarations.ts';
 import type { Declaration, Definition } from '../tables/declarations.ts';
 import { definitionOf } from './accepted-options.ts';
 import { entryOf, shapesOf, type Survey } from './claims.ts';
@@ -37,10 +37,12 @@ function goesBack(called: Definition, survey: Survey): boolean {
   return !hidesToo || cameBefore(shown, called, present);
 }
 
-function saysSame(one: Declaration, other: Declaration): boolean {
-  const named = namedBy(other);
-  const isSame = (it: AudienceKey): boolean => isAmong(named, it) && agreeOn(it, one, other);
-  return namedBy(one).every(isSame);
+function changesNothing({ synced, ended }: Declaration, survey: Survey): boolean {
+  const isInForce = (called: Definition): boolean => {
+    const present = inForce(called, survey);
+    return present !== undefined && showsSame(present, called);
+  };
+  return synced.every(isInForce) && ended.every((it) => inForce(it, survey) === undefined);
 }
 
 /** For a declaration that is later than the log's claim. `mayHold` tells the calls with which this process has started. */
@@ -55,6 +57,6 @@ export function joining(
   const ended = [...own.ended, ...held.filter((it) => !isAmong(synced, it)).map(keyOf)];
   const declaration = { ...own, synced, ended };
   // A restart that changes nothing must not overtake a new server whose bridge has yet to start.
-  const atMs = claim && saysSame(declaration, claim) ? claim.atMs + 1 : own.atMs;
+  const atMs = claim && changesNothing(declaration, survey) ? claim.atMs + 1 : own.atMs;
   return { declaration: { ...declaration, atMs }, held: held.map(keyOf) };
 }

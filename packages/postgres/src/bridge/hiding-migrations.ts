@@ -10,7 +10,7 @@ import { definitionOf } from './accepted-options.ts';
 import { entryOf, shapesOf, type Migrated, type Survey } from './claims.ts';
 import { mayShowMore, whyHidden } from './history.ts';
 
-export const isOfLaterMigration = (stored: StoredDefinition, { atMs }: { atMs: number }): boolean =>
+const isOfLaterMigration = (stored: StoredDefinition, { atMs }: { atMs: number }): boolean =>
   stored.isOfMigration && (stored.setAtMs ?? 0) > atMs;
 
 /** An old migration that runs again may lack a newer field, but it must not bring back a hidden one. */

@@ -101,7 +101,7 @@ export class OptionsGuard {
 
   /** Whether the rooms may get the rows of tables that were read together with `stored`. */
   admits(topic: string, stored: readonly StoredDefinition[]): boolean {
-    if (this.#isWanted(topic, stored)) return true;
+    if (this.#isWanted(topic, stored) && !this.#mayBeHeld(topic, stored)) return true;
     if (!this.#disputes.has(topic)) this.#disputes.set(topic, {});
     return false;
   }
@@ -144,6 +144,17 @@ export class OptionsGuard {
     const wanted = withDeclared(memory.definitions, this.#declarations.get(topic));
     const ofTopic = stored.filter((it) => it.topic === topic);
     return differencesOf(wanted, ofTopic) === undefined;
+  }
+
+  /** A call that is made while the bridge runs is declared before `settle` can hold it (held-calls.ts). */
+  #mayBeHeld(topic: string, stored: readonly StoredDefinition[]): boolean {
+    const accepted = this.#memories.get(topic)!.definitions;
+    return stored.some(
+      (one) =>
+        one.topic === topic &&
+        this.#declarations.isStartingWith(one) &&
+        !accepted.some((it) => showsSame(it, one)),
+    );
   }
 
   /** Resolves with false if the survey has become out of date. */

@@ -7,11 +7,10 @@
  */
 import { joinName, tableOfKey, topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
-import { agreeOn, definitionIn, isAmong, isSameAudience } from '../tables/declarations.ts';
+import { agreeOn, definitionIn, isAmong } from '../tables/declarations.ts';
 import { keyOf, namedBy, textOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
-import { isOfLaterMigration } from './hiding-migrations.ts';
 import { mayShowMore } from './history.ts';
 import { DEPLOY_MS } from './put-backs.ts';
 
@@ -219,10 +218,7 @@ export class RollCall {
         !mayShowMore({ definitions: claim.synced }, wanted, shapes));
     if (mayReturn) return { ...about, returnMs: RETURN_MS, problem: WILL_RETURN };
     const isHeld = this.#heldCalls.has(about.question);
-    const isOfMigration =
-      isAmong(survey.own?.unadopted ?? [], audience) ||
-      survey.stored.some((it) => isSameAudience(it, audience) && isOfLaterMigration(it, claim));
-    if (isOfMigration)
+    if (isAmong(survey.own?.unadopted ?? [], audience))
       return { ...about, problem: ONLY_MIGRATED, reportMs: isHeld ? REPORT_MS : DEPLOY_MS };
     if (isHeld) return { ...about, returnMs: REPORT_MS, problem: WILL_RETURN, reportMs: RETURN_MS };
     return { ...about, problem: CANNOT_RETURN };
