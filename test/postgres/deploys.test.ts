@@ -23,6 +23,9 @@ const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('stat
 const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
 const OTHER = { ...NARROW, value: "jsonb_build_object('status', status, 'owner', owner)" };
 const ELSEWHERE = { ...NARROW, name: 'other', room: "'nowhere'", key: 'id + 1' };
+const ROLLBACK = ['has started with earlier options', 'may show again'].map((it) =>
+  expect.stringContaining(it),
+);
 const PAUSED = 'the topic pauses';
 
 let server: PostgresServer;
@@ -185,7 +188,7 @@ const OF_OWNER = { status: 'open', owner: 'ann' };
 const SHOWN = { status: 'open', price: 1 };
 
 it.each(['before', 'after'])(
-  'rolls out and back without a warning if a server calls syncTable %s its bridge starts',
+  'rolls out and back, and warns only of the rollback, if a server calls syncTable %s its bridge starts',
   async (when) => {
     const { warnings, written, newServer, running, skip, pass } = await start();
     let old = await running(WIDE);
@@ -204,7 +207,7 @@ it.each(['before', 'after'])(
       old = next;
     }
     expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN]);
-    expect(warnings).toEqual([]);
+    expect(warnings).toEqual(ROLLBACK);
   },
 );
 
@@ -294,13 +297,24 @@ it.each(['a column', 'the audience', 'a column, and added another'])(
     await setPrice(2);
     await pass(120_000, next, restarted);
     expect(written).toEqual([SHOWN, what === 'the audience' ? null : row]);
-    expect(warnings).toEqual([]);
+    expect(warnings).toEqual(ROLLBACK.slice(0, 1));
 
     await next.stop();
     await pass(20_000, restarted);
-    expect([await restarted.row(), warnings]).toEqual([{ ...SHOWN, price: 2 }, []]);
+    expect([await restarted.row(), warnings]).toEqual([{ ...SHOWN, price: 2 }, ROLLBACK]);
   },
 );
+
+it('leaves the turn to the new server when an old one restarts', async () => {
+  const { pool, running } = await start();
+  const holders = async () =>
+    (await pool.query('select distinct holder from odradek.cursors')).rows;
+  await (await running(WIDE)).stop();
+  await running(NARROW);
+  const before = await holders();
+  await running(WIDE);
+  expect(await holders()).toEqual(before);
+});
 
 it('holds the call of an old server that has started its bridge first, and makes two calls', async () => {
   const { written, newServer, running, setPrice, pass } = await start();
@@ -395,7 +409,7 @@ it('lets only a migration take back a migration that no server has adopted', asy
   }
   expect(written).toEqual([SHOWN, HIDDEN]);
   expect(JSON.stringify(await old.status())).toContain('apply the earlier options as a migration');
-  await until(() => warnings.length > 0);
+  await until(() => warnings.some((it) => it.includes('cannot be followed')));
   await migrate(WIDE);
   expect(await old.row()).toEqual({ ...SHOWN, price: 3 });
   await until(async () => (await old.status()).tables[0]!.problem === null);
@@ -488,7 +502,7 @@ it('puts nothing back that a new server has claimed since the old one has looked
   expect([await old.row(), written, warnings]).toEqual([SHOWN, [HIDDEN, SHOWN], []]);
 });
 
-it('follows migrations with two servers, and calls after a stop, without a warning', async () => {
+it('follows migrations with two servers, and calls after a stop, and warns only of the rollback', async () => {
   const { warnings, written, pool, newServer, running, rolledBack, migrate } = await start();
   await postgres(pool).install();
   await migrate(WIDE);
@@ -502,5 +516,5 @@ it('follows migrations with two servers, and calls after a stop, without a warni
   await (await running(NARROW)).stop();
   await (await rolledBack(WIDE)).stop();
   expect(written).toEqual([SHOWN, HIDDEN, SHOWN, HIDDEN, SHOWN]);
-  expect(warnings).toEqual([]);
+  expect(warnings).toEqual(ROLLBACK);
 });

@@ -64,7 +64,7 @@ export interface RetiredLogs {
 /** A running bridge. Its methods answer for the whole log, on any server, and reject while Postgres cannot be reached. */
 export interface Bridge extends AsyncDisposable {
   status(): Promise<BridgeStatus>;
-  /** Resolves when the rooms have all that committed before the call, with first copies. Rejects if a table has a problem. */
+  /** Resolves when the rooms have all that committed before the call, with first copies. Rejects if a problem keeps them from following a table. */
   caughtUp(): Promise<void>;
   /** Makes the rooms equal their tables. Rejects if a table has a problem. */
   reconcile(options?: ReconcileOptions): Promise<Reconciliation[]>;

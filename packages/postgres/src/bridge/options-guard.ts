@@ -345,7 +345,7 @@ export class OptionsGuard {
     const { declaration, held } = joining(called, claim, survey, mayHold);
     this.rollCall.addHeldCalls(declaration, held);
     if (held.length > 0)
-      this.#logger.info(IS_HELD, { topic, tables: held.map((it) => it.table_name).join() });
+      this.#logger.warn(IS_HELD, { topic, tables: held.map((it) => it.table_name).join() });
     return declaration;
   }
 

@@ -7,7 +7,7 @@
  */
 import { joinName, tableOfKey, topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
-import { agreeOn, definitionIn, isAmong } from '../tables/declarations.ts';
+import { agreeOn, definitionIn, isAmong, isSameAudience } from '../tables/declarations.ts';
 import { keyOf, namedBy, textOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
@@ -22,9 +22,11 @@ const RETURN_MS = 60_000;
 const PAUSE_MS_MAX = 5000;
 
 const ABANDONED =
-  'a later server has set other options, and no running server wants them, as after an aborted deploy';
+  'a server that has started later has set other options, and no running server wants them, as after an aborted deploy or the restart of an old server';
 const WILL_RETURN = `${ABANDONED}: this server returns to its own within a minute`;
 const CANNOT_RETURN = `${ABANDONED}. Those of this server may show what the later ones hide, so it does not return to them: restart a server with the options that you want`;
+const ROLLED_BACK =
+  'no running server wants the later options of a table any more: the rooms follow the earlier ones of this server, and may show again what was hidden';
 const ONLY_MIGRATED =
   'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, or apply the earlier options as a migration';
 
@@ -85,14 +87,14 @@ function wasGivenUp(claim: Declaration, own: Declaration): boolean {
 
 export class RollCall {
   readonly #declarations: Declarations;
-  readonly #port: Pick<BridgePort, 'app' | 'clock'>;
+  readonly #port: Pick<BridgePort, 'app' | 'clock' | 'logger'>;
   /** By question. */
   #waits = new Map<string, Wait>();
   /** By question. */
   readonly #heldCalls = new Map<string, Held>();
   #heldMs = 0;
 
-  constructor(declarations: Declarations, port: Pick<BridgePort, 'app' | 'clock'>) {
+  constructor(declarations: Declarations, port: Pick<BridgePort, 'app' | 'clock' | 'logger'>) {
     this.#declarations = declarations;
     this.#port = port;
   }
@@ -113,6 +115,10 @@ export class RollCall {
     return [...this.#heldCalls.values()].some(
       (it) => it.topic === topic && it.state !== 'answered',
     );
+  }
+
+  get hasHeldCalls(): boolean {
+    return this.#heldCalls.size > 0;
   }
 
   isHeld(audience: AudienceKey): boolean {
@@ -166,8 +172,11 @@ export class RollCall {
       if (held.topic !== topic) continue;
       const stance = stances.find((it) => it.question === question);
       const isAsked = Object.hasOwn(asked, question);
-      if (stance?.problem === undefined) this.#heldCalls.delete(question);
-      else if (stance.returnMs === undefined) held.state = 'answered';
+      if (stance?.problem === undefined) {
+        this.#heldCalls.delete(question);
+        const isInForce = stances.every((it) => !isSameAudience(it, held) || !it.problem);
+        if (isInForce) this.#port.logger.warn(ROLLED_BACK, { topic, table: held.table_name });
+      } else if (stance.returnMs === undefined) held.state = 'answered';
       else if (held.state === 'new' && isAsked) held.state = 'asked';
       else if (held.state === 'asked' && !isAsked) held.state = 'answered';
     }

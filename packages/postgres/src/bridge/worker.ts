@@ -85,15 +85,17 @@ export class Worker {
     const log = this.#port.logOf(source);
     const cursors = new Cursors(sql, this.#port, log, await log.id(), this.#memory);
     await cursors.register();
-    await cursors.poll();
+    const polled = await cursors.poll();
     if (this.cursors?.hasLogRestarted)
       await sql.run(bookkeeping(cursors.requesting('the log has changed')));
-    // The newest server has the newest schemas, and its predecessor may be dead.
+    // Other logs count this one as running only while a bridge has the turn.
+    if (polled.cursors.some(({ holder }) => holder === null)) await this.takeTurn(cursors);
+    await cursors.guard.settle(cursors);
+    // The newest server has the newest schemas, and its predecessor may be dead. One whose call is held is an old one.
     if (this.cursors === undefined) {
-      await this.takeTurn(cursors);
+      if (!cursors.guard.rollCall.hasHeldCalls) await this.takeTurn(cursors);
       await sql.run(bookkeeping(cursors.requesting('rejected rows may fit now', 'has_rejects')));
     }
-    await cursors.guard.settle(cursors);
     const ready = new ReadyTopics(this.#port, log, () => this.wake());
     await ready.start();
     this.metrics.setSource(source);

@@ -14,5 +14,5 @@ export const NOTING_CALL: string = `
     where cursors.topic = '' and ${IS_RUNNING} and (it ->> 'table_name', it ->> 'name') = (made.table_name, made.name)
     and exists (select from unnest('{room,key,value}'::text[]) as field where it -> field <> made.options -> field)
   ) then
-    raise warning 'a running server has called syncTable for % with other options, and will put them back, at the latest when it restarts: change that call', made.table_name;
+    raise warning 'a running server has called syncTable for % with other options, and will put them back unless the new ones hide something: change that call', made.table_name;
   end if;`;
