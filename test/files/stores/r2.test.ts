@@ -99,8 +99,8 @@ it('goes on with a cut upload, serves a range for a ticket, and lets go of cance
   const head = await send(pathOf('uploads', photo), tus, { method: 'HEAD' });
   const offset = Number(head.headers.get('upload-offset'));
   expect(offset).toBeGreaterThanOrEqual(4 * MIB);
-  // After an early answer, workerd resets a connection whose body has more than 64 KiB left.
-  expect(await visitor.upload(photo, 0, 1000)).toBe(409);
+  // workerd closes the connection if a body stays unread, which can break this request or the next.
+  expect(await visitor.upload(photo, 0, 0)).toBe(409);
   expect(await visitor.upload(photo, offset)).toBe(204);
 
   const files = [{ room: ROOM, key: fileKeyOf(photo.file), wantsTicket: true }];
