@@ -21,6 +21,8 @@ export type Change = readonly [key: string, value: object | null];
 
 const REPLICAS = 3;
 const READ_TIMEOUT_MS = 30_000;
+const CREATION_ATTEMPTS_MAX = 20;
+const CREATION_PAUSE_MS = 250;
 
 interface Waiting {
   readonly offset: number;
@@ -80,21 +82,8 @@ export class CompactedTopic {
   }
 
   async #open(): Promise<void> {
-    const { name, client, configs } = this.#options;
-    const { admin, cluster } = client;
-    const { brokers, topics } = await cluster.metadata({ topics: [name] });
-    if (topics[0]?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      // A cluster with fewer brokers may still be starting. So the topic gets the default replication factor then.
-      const replicas = brokers.length >= REPLICAS ? { replicationFactor: REPLICAS } : {};
-      await admin
-        .createTopic({
-          name,
-          partitions: 1,
-          ...replicas,
-          configs: { 'cleanup.policy': 'compact', ...configs },
-        })
-        .catch(ignoring(ErrorCode.TOPIC_ALREADY_EXISTS));
-    }
+    const { cluster } = this.#options.client;
+    await this.#createWhenPossible();
     const consumer = new Consumer(cluster, { from: 'earliest', mayCreateTopics: false });
     this.#consumer = consumer;
     await consumer.assign([this.#partition]);
@@ -102,6 +91,33 @@ export class CompactedTopic {
     void this.#follow(consumer);
     await this.#readToEnd();
     this.isOpen = true;
+  }
+
+  /** The brokers of a new cluster register one after the other, so the first may be too few for the replicas. */
+  async #createWhenPossible(): Promise<void> {
+    const { clock } = this.#options.client.cluster.host;
+    const tolerate = ignoring(ErrorCode.INVALID_REPLICATION_FACTOR);
+    for (let attempt = 1; attempt < CREATION_ATTEMPTS_MAX; attempt++) {
+      if (await this.#create().then(() => true, tolerate)) return;
+      await new Promise<void>((resolve) => clock.setTimeout(resolve, CREATION_PAUSE_MS));
+    }
+    await this.#create();
+  }
+
+  async #create(): Promise<void> {
+    const { name, client, configs } = this.#options;
+    const { brokers, topics } = await client.cluster.metadata({ topics: [name] });
+    if (topics[0]?.errorCode !== ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return;
+    // A cluster with fewer brokers may still be starting. So the topic gets the default replication factor then.
+    const replicas = brokers.length >= REPLICAS ? { replicationFactor: REPLICAS } : {};
+    await client.admin
+      .createTopic({
+        name,
+        partitions: 1,
+        ...replicas,
+        configs: { 'cleanup.policy': 'compact', ...configs },
+      })
+      .catch(ignoring(ErrorCode.TOPIC_ALREADY_EXISTS));
   }
 
   async #follow(consumer: Consumer): Promise<void> {
