@@ -418,7 +418,7 @@ if (kafka !== undefined)
       );
       const cluster = await ask('cluster');
       expect(cluster).toMatch(/^1 +leader +\d+ +0$/m);
-      expect(cluster).toMatch(/^metadata\.version +\d+-\d+ +\d+$/m);
+      expect(cluster).toMatch(/^metadata\.version +\d+-\d+ +\d+ +-$/m);
       expect(await ask('bench latency -n 20')).toContain('received');
       expect(await ask('top -n 1 -i 1')).toMatch(/ group g state=Empty lag=2 /);
       expect(await ask('topic delete t')).toBe('deleted t\n');

@@ -94,9 +94,11 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
   it('keeps its edits, markers, handler and offline page', { timeout: 300_000 }, async () => {
     const calls: string[] = [];
     let isBroken = true;
+    let oldCount = 0;
     const app = appWith(({ type, value, room }) => {
       if (value === 'hard' && isBroken) throw new Error('not now');
       if (room === ROOM) calls.push(`${type} ${value}`);
+      else oldCount++;
     });
     const to = await start();
     await using first = await startBroker({ app, port: 0, dataDir: await folderForTest() });
@@ -107,6 +109,8 @@ describe.each(targets)('an app that moves to $name and back', ({ start }) => {
     await Promise.all(
       Array.from({ length: 1500 }, () => first.room('team/old').publish(messages, { value: 0 })),
     );
+    // Otherwise the handler would rightly report that it has missed records.
+    await until(() => oldCount >= 1500);
     await new Admin(connectTo(first.brokers)).deleteRecords([
       { topic: 'messages', partition: 0, offset: 1400 },
     ]);
