@@ -13,6 +13,11 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { Application, TIMEOUT_MS, bootstrapOf, follow, killBrokers } from './application.ts';
 
 const WORKER = 'org.apache.kafka.connect.cli.ConnectDistributed';
+/**
+ * On a busy machine, Kafka's Java producer sometimes sends a commit before any record of its transaction. The broker must refuse
+ * that, and the task fails. After a restart it must still copy each line once.
+ */
+const RESTARTS_MAX = 2;
 const { seeds, rounds: kills, report } = campaign('kafka-connect', 3);
 
 const workerConfig = (brokers: string, address: string): string => `
@@ -78,10 +83,20 @@ it.each(seeds)(
     using __ = { [Symbol.dispose]: () => clearInterval(writing) };
     await using topic = await follow(client, 'lines', 1);
     const copied = (): string[] => readFileSync(output, 'utf8').split('\n').slice(0, -1);
+    let restarts = 0;
+    async function restartSource(): Promise<void> {
+      restarts++;
+      await fetch(`${address}/connectors/source/tasks/0/restart`, { method: 'POST' });
+      const status = async () => (await fetch(`${address}/connectors/source/status`)).text();
+      await worker.until(async () => !(await status()).includes('"FAILED"'));
+    }
     const untilCopied = (count: number): Promise<void> =>
       worker.until(async () => {
         const response = await fetch(`${address}/connectors?expand=status`).catch(() => {});
-        expect((await response?.text()) ?? '').not.toContain('"FAILED"');
+        const status = (await response?.text()) ?? '';
+        if (status.includes('InvalidTxnStateException') && restarts < RESTARTS_MAX)
+          await restartSource();
+        else expect(status).not.toContain('"FAILED"');
         return topic.records.length >= count && Number(copied().at(-1)) >= count - 1;
       });
     const goesOn = (): Promise<void> => untilCopied(lines.length + 100);
@@ -96,6 +111,11 @@ it.each(seeds)(
     await untilCopied(lines.length);
     expect(topic.records.map(({ value }) => value)).toEqual(lines);
     expect([...new Set(copied())]).toEqual(lines);
-    report({ kills, lines: lines.length, repeatedBySink: copied().length - lines.length });
+    report({
+      kills,
+      restarts,
+      lines: lines.length,
+      repeatedBySink: copied().length - lines.length,
+    });
   },
 );
