@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { within } from './timing.ts';
 
 /** Other tests leave work in this page, so time is replaced only while the code under test runs. */
@@ -56,8 +56,9 @@ it.each([
 });
 
 it('clears its timer when the answer comes', async () => {
-  using set = vi.spyOn(globalThis, 'setTimeout');
-  using clear = vi.spyOn(globalThis, 'clearTimeout');
+  const set = vi.spyOn(globalThis, 'setTimeout');
+  const clear = vi.spyOn(globalThis, 'clearTimeout');
+  for (const spy of [set, clear]) onTestFinished(() => spy.mockRestore());
   await within(20_000, Promise.resolve(), () => {});
   expect(clear).toHaveBeenCalledWith(set.mock.results[0]!.value);
 });
