@@ -1,12 +1,10 @@
 /** Tells whether a page's write may name something that a restore has lost (renamed-events.ts). */
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { SERVER_AHEAD_MS } from '../log/landmark-watch.ts';
-import { restoredMsOf } from '../log/restore-time.ts';
+import { RECENT_RESTORE_MS, restoredMsOf } from '../log/restore-time.ts';
 import { isUndoneUpTo } from '../log/undone-states.ts';
 import { shownBy, type WriteAge } from './seen-basis.ts';
 
-/** For so long after a noted restore, even a new write may name a lost event. */
-const PENDING_MS = 7 * 86_400_000;
 /** Twice the longest pause of a page between two attempts to connect. */
 const RETURN_MS = 60_000;
 
@@ -36,7 +34,7 @@ export function isFarFromRestore(partition: FollowedPartition, write: WriteAge):
   const answer = answers.get(partition);
   return (
     answer?.attachedMs === partition.attachedMs &&
-    nowMsOf(partition) - answer.restoredMs > PENDING_MS &&
+    nowMsOf(partition) - answer.restoredMs > RECENT_RESTORE_MS &&
     !mayPredateAttachment(partition, write)
   );
 }
@@ -50,7 +48,7 @@ export async function notedRestoreMs(
   if (answers.get(partition)?.attachedMs !== attachedMs)
     answers.set(partition, { attachedMs, restoredMs: await restoredMsOf(partition) });
   const { restoredMs } = answers.get(partition)!;
-  const isRecent = nowMsOf(partition) - restoredMs <= PENDING_MS;
+  const isRecent = nowMsOf(partition) - restoredMs <= RECENT_RESTORE_MS;
   return isRecent || restoredMs > (shownBy(write).boundMs ?? Infinity) ? restoredMs : undefined;
 }
 

@@ -2,15 +2,12 @@
 import { lookUpOffsets } from '@odradek/client/internals';
 import type { RareWarnings } from '../rare-warnings.ts';
 import type { FollowedPartition } from './followed-partition.ts';
-import { restoredMsOf } from './restore-time.ts';
+import { RECENT_RESTORE_MS, restoredMsOf } from './restore-time.ts';
 
 const UNNOTED =
   'a page has seen records that the log has lost, and no recent `odradek restore` is noted: its pending writes and those of others cannot all be checked (docs/operating/backup.md#snapshots-of-a-disk)';
 const COMPACTED =
   "compaction has removed the records that would tell whether a restore has lost a page's write: the page does not resend it";
-
-/** A page may name lost records for so long after a restore, without a further one. */
-const RETURN_MS = 7 * 86_400_000;
 
 export interface Lane {
   readonly partition: FollowedPartition;
@@ -37,7 +34,7 @@ export const reportIfUnnoted = (warnings: RareWarnings, lane: Lane): Promise<voi
   report(warnings, UNNOTED, lane, async () => {
     const restoredMs = await restoredMsOf(lane.partition);
     const nowMs = lane.partition.client.cluster.host.clock.wallTimeMs();
-    return restoredMs === 0 || nowMs - restoredMs > RETURN_MS;
+    return restoredMs === 0 || nowMs - restoredMs > RECENT_RESTORE_MS;
   });
 
 /** For a write at whose offset the log has a gap. Any later record from before the restore shows that the backup has had it. */

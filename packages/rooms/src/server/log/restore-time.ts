@@ -2,6 +2,9 @@
 import { Admin, type Cluster } from '@odradek/client';
 import type { FollowedPartition } from './followed-partition.ts';
 
+/** For so long after a restore, even a page's new write may name something that was lost. */
+export const RECENT_RESTORE_MS = 7 * 86_400_000;
+
 /** An Odradek broker gives the time of its restore as this setting of any topic. */
 const RESTORED_KEY = 'odradek.restored.ms';
 /** No restore is done within this time. */
