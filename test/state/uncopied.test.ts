@@ -8,6 +8,7 @@ import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import { view } from '@odradek/state';
 import { topicCollection } from '@odradek/state/tanstack-db';
 import { expect, it, onTestFinished, vi } from 'vitest';
+import { Fates } from '../../packages/client/src/outbox/fates.ts';
 import { UNCOPIED_MAX } from '../../packages/client/src/outbox/uncopied.ts';
 import { Snapshots } from '../../packages/state/src/snapshots.ts';
 import { OutboxSetup, text } from '../outbox/outbox-setup.ts';
@@ -16,6 +17,7 @@ import { startMirroring } from '../support/mirroring-broker.ts';
 const sales = topic<string, number>('sales');
 const EARLIEST = -2;
 const LATEST = -1;
+const LACKS = 'lacks more changes of this browser than the outbox keeps';
 
 async function start(partitions = 1) {
   const setup = await OutboxSetup.start();
@@ -59,9 +61,29 @@ async function start(partitions = 1) {
     };
   }
 
-  async function sum() {
-    const total = view({ bus: load(), topic: sales, initial: 0, reduce: (n, it) => n + it.value });
+  function open(mirrored: () => Promise<boolean> = async () => false) {
+    const bus = load().then((it) => ({ ...it, mirrored }));
+    const total = view({ bus, topic: sales, initial: 0, reduce: (n, it) => n + it.value });
     onTestFinished(() => total.close());
+    return total;
+  }
+
+  function collect() {
+    const rows = createCollection(
+      topicCollection({
+        bus: load(),
+        topic: sales,
+        toRow: ({ key }) => ({ id: key! }),
+        toMessage: ({ id }) => ({ key: id, value: 1 }),
+        getKey: ({ id }: { id: string }) => id,
+      }),
+    );
+    onTestFinished(() => rows.cleanup());
+    return rows;
+  }
+
+  async function sum() {
+    const total = open();
     const shown: number[] = [];
     total.subscribe(() => shown.push(total.getSnapshot()));
     await total.ready;
@@ -72,7 +94,21 @@ async function start(partitions = 1) {
     (await listOffsets(local, first.topics.entries, [0], EARLIEST)).get(0)!;
   const untilCopied = () => here.untilEqual(server, sales.name);
   const pause = (isPaused: boolean) => here.mirror.setRoom(!isPaused);
-  return { setup, server, admin, first, sender, send, load, sum, outboxStart, untilCopied, pause };
+  return {
+    setup,
+    server,
+    admin,
+    first,
+    sender,
+    send,
+    load,
+    open,
+    collect,
+    sum,
+    outboxStart,
+    untilCopied,
+    pause,
+  };
 }
 
 it.each([
@@ -128,16 +164,73 @@ it('the outbox deletes sent records when the copy has them', async () => {
   await expect.poll(outboxStart).toBeGreaterThanOrEqual(2_000);
 });
 
-it('the outbox keeps a limited number for a copy that stands still, and a view reports the rest', async () => {
-  const { send, sum, outboxStart, pause } = await start();
-  const report = vi.spyOn(console, 'error').mockImplementation(() => {});
-  onTestFinished(() => report.mockRestore());
+it.each([1, 3])(
+  'nothing is ready without own records that neither the outbox nor the copy of %i partitions has',
+  async (partitions) => {
+    const { send, load, open, collect, outboxStart, untilCopied, pause } = await start(partitions);
+    const report = vi.spyOn(console, 'error').mockImplementation(() => {});
+    onTestFinished(() => report.mockRestore());
+    const count = UNCOPIED_MAX + 2_200;
+    pause(true);
+    await send(count);
+    await expect.poll(outboxStart).toBeGreaterThanOrEqual(1_000);
+
+    await expect(open().ready).rejects.toThrow(LACKS);
+    const rows = collect();
+    await expect(rows.preload()).rejects.toThrow(LACKS);
+
+    // With a snapshot, a view does not wait for the answer of `mirrored`.
+    const position = {
+      topicId: (await (await load()).cluster.topic(sales.name)).topicId,
+      partitions: [],
+    };
+    const snapshots = {
+      load: async () => ({ position, parts: [0] }),
+      save: async () => {},
+      close: async () => {},
+    };
+    const spy = vi.spyOn(Snapshots, 'of').mockReturnValue(snapshots as never);
+    onTestFinished(() => spy.mockRestore());
+    const waiting = open(() => new Promise(() => {}));
+    const whenReady = waiting.ready.then(waiting.getSnapshot);
+    await expect.poll(waiting.getSnapshot).toBeGreaterThanOrEqual(UNCOPIED_MAX);
+    pause(false);
+    await untilCopied();
+    expect(await whenReady).toBe(count);
+    await expect.poll(() => rows.status).toBe('ready');
+  },
+);
+
+it('a collection stops waiting for own records when the server has lost their topic', async () => {
+  const { admin, sender, send, collect, outboxStart, pause } = await start();
   pause(true);
   await send(UNCOPIED_MAX + 2_200);
   await expect.poll(outboxStart).toBeGreaterThanOrEqual(1_000);
-  const { total } = await sum();
-  expect(total.getSnapshot()).toBeGreaterThanOrEqual(UNCOPIED_MAX);
-  expect(report.mock.calls.join()).toContain('sales lacks some changes of this browser');
+  const rows = collect();
+  await expect(rows.preload()).rejects.toThrow(LACKS);
+  await admin.deleteTopic(sales.name);
+  sender.reachable();
+  await expect.poll(() => [rows.status, rows.size]).toEqual(['ready', 0]);
+});
+
+it('a view is not ready without own records whose offsets the journal has forgotten', async () => {
+  const { send, open, sum, untilCopied, pause } = await start();
+  await send(3_000);
+  await untilCopied();
+  const remember = Fates.prototype.setEarlier;
+  const spy = vi.spyOn(Fates.prototype, 'setEarlier');
+  onTestFinished(() => spy.mockRestore());
+  const forgetBefore = (first: number) =>
+    spy.mockImplementation(function (this: Fates, local, fate) {
+      if (local >= first) remember.call(this, local, fate);
+    });
+  pause(true);
+  await send(3_000);
+
+  forgetBefore(3_000);
+  expect((await sum()).total.getSnapshot()).toBe(6_000);
+  forgetBefore(3_001);
+  await expect(open().ready).rejects.toThrow(LACKS);
 });
 
 it('a view drops sent records when the server has lost their topic', async () => {

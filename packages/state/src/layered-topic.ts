@@ -65,6 +65,12 @@ type EncodeValue = () => Promise<Uint8Array>;
 type DatedMessage<K, V> = OutgoingMessage<K, V | null> & { readonly timestampMs: number };
 
 const UNSENT = { partition: -1, offset: -1 };
+const NO_ENDS: ReadonlyMap<number, number> = new Map();
+
+const lackOfOwnChanges = (topic: string): Error =>
+  new Error(
+    `the copy of ${topic} lacks more changes of this browser than the outbox keeps, and cannot get them from the server now`,
+  );
 
 export class LayeredTopic<K, V> {
   readonly unsent = new UnsentMessages<K, V>();
@@ -77,6 +83,8 @@ export class LayeredTopic<K, V> {
   #passedOn: OffsetAndEpoch[];
   /** The local numbers of changes that were passed on, although the outbox has no answer for them yet. */
   readonly #arrived = new Set<number>();
+  /** The copy has own changes that the outbox no longer has when these partitions have reached these offsets. */
+  #missingEnds = new Map<number, number>();
   #unwatch: (() => void) | undefined;
   /** Resolves when the upper layer has the changes that were in the outbox at the start. */
   readonly #watched: Promise<void>;
@@ -114,13 +122,30 @@ export class LayeredTopic<K, V> {
       else if (!bus.cluster.isClosed) report(`the state of ${topic.name} is not updated`, error);
     };
     // An outbox may report its records at once, and the caller needs this object before it gets events.
-    const watched = Promise.resolve().then(() => (isOfServer ? this.#watch() : undefined));
-    const ready = (): void =>
+    const watched = Promise.resolve().then(() => (isOfServer ? this.#watch(awaitEnds) : undefined));
+    let hasToldOfMissing = false;
+    /** `isFinal` says that the copy has got all that it can get for now. */
+    const ready = (isFinal: boolean): void =>
       void watched.then(() => {
         if (signal.aborted || isRefused) return;
-        wasReady = true;
-        events.ready();
+        if (this.#missingEnds.size === 0) {
+          wasReady = true;
+          events.ready();
+        } else if (isFinal && !hasToldOfMissing) {
+          hasToldOfMissing = true;
+          failed(lackOfOwnChanges(topic.name));
+        }
       }, failed);
+    let isSettled = !isCopy;
+    let isAbsent = false;
+    const awaitEnds = (ends: ReadonlyMap<number, number>): void => {
+      if (ends.size === 0 && this.#missingEnds.size === 0) return;
+      this.#missingEnds = new Map(
+        [...ends].filter(([partition, end]) => this.#nextOffset(partition) < end),
+      );
+      if (isAbsent) ready(true);
+      this.#follower.catchUp();
+    };
     // A new copy is empty at first, so its end means nothing. With a snapshot there are rows to show in any case.
     let isEndMeaningful = !isCopy || from !== undefined;
     let isRefused = false;
@@ -138,6 +163,7 @@ export class LayeredTopic<K, V> {
         restarted: () => {
           this.#passedOn = [];
           this.#arrived.clear();
+          this.#missingEnds.clear();
           events.restarted();
           events.unsentRemoved(this.unsent.removeStored(() => Infinity));
           events.changed();
@@ -145,8 +171,12 @@ export class LayeredTopic<K, V> {
         caughtUp: (reached) => {
           // Retention or compaction may have removed a change before the copy could get it.
           this.#removed(this.unsent.removeStored(reached));
-          if (isEndMeaningful) ready();
+          isAbsent = false;
+          for (const [partition, end] of this.#missingEnds)
+            if (reached(partition) >= end) this.#missingEnds.delete(partition);
+          if (isEndMeaningful) ready(isSettled);
         },
+        needsMore: () => this.#missingEnds.size > 0,
         failed,
       },
       from,
@@ -154,8 +184,10 @@ export class LayeredTopic<K, V> {
     const copyEvents = {
       settled: (exists: boolean): void => {
         [isEndMeaningful, isRefused] = [true, false];
+        isSettled = true;
+        isAbsent = !exists;
         if (exists) this.#follower.catchUpWithCopy();
-        else ready();
+        else ready(true);
       },
       refused(error: Error): void {
         isRefused = true;
@@ -265,7 +297,7 @@ export class LayeredTopic<K, V> {
   }
 
   /** Follows the changes of all tabs that wait in the outbox, and reports those that the server has refused. */
-  async #watch(): Promise<void> {
+  async #watch(awaitEnds: (ends: ReadonlyMap<number, number>) => void): Promise<void> {
     const outbox = this.#bus.outbox!;
     const listener: BacklogListener = {
       appended: (entry) => this.#inOrder(() => this.#appended(entry)),
@@ -273,17 +305,17 @@ export class LayeredTopic<K, V> {
       cleared: () =>
         this.#inOrder(() => {
           this.#arrived.clear();
+          awaitEnds(NO_ENDS);
           this.#removed(this.unsent.clear());
         }),
     };
     const copy: CopyListener = {
       lacks: (entry, fate) => this.#inOrder(() => this.#appended(entry, fate)),
-      lacksMore: () =>
-        report(
-          `the state of ${this.#topic.name} lacks some changes of this browser`,
-          'the server has them, and they appear when the copy has caught up',
-        ),
-      doubted: () => this.#inOrder(() => this.#removed(this.unsent.removeStored(() => Infinity))),
+      lacksMore: awaitEnds,
+      doubted: () => {
+        awaitEnds(NO_ENDS);
+        this.#inOrder(() => this.#removed(this.unsent.removeStored(() => Infinity)));
+      },
     };
     this.#isFilling = true;
     const unwatch = await outbox.watch(this.#topic.name, listener, copy).finally(async () => {

@@ -24,6 +24,8 @@ export interface FollowerEvents {
   restarted(): void;
   /** Everything was received that the log contained when it was opened, and all records before `reached`. */
   caughtUp(reached: (partition: number) => number): void;
+  /** Whether `caughtUp` is to be called again as further records arrive. */
+  needsMore(): boolean;
   /** The broker refuses to serve the topic, or the bus is closed. `caughtUp` follows if that changes. */
   failed(error: Error): void;
 }
@@ -55,8 +57,13 @@ export class TopicFollower implements Follower {
 
   /** Calls `caughtUp` once more, when everything was received that the broker's copy of the topic has now. */
   catchUpWithCopy(): void {
-    this.#isCaughtUp = false;
     this.wantsStoredOnly = true;
+    this.catchUp();
+  }
+
+  /** Calls `caughtUp` once more. */
+  catchUp(): void {
+    this.#isCaughtUp = false;
     this.#reader.beginAgain();
   }
 
@@ -89,7 +96,7 @@ export class TopicFollower implements Follower {
   }
 
   caughtUp(reached: (partition: number) => number): void {
-    if (this.#isCaughtUp) return;
+    if (this.#isCaughtUp && !this.#events.needsMore()) return;
     this.#isCaughtUp = true;
     this.#events.caughtUp(reached);
   }

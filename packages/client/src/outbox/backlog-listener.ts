@@ -5,7 +5,6 @@ import { BrokerError } from '../errors/errors.ts';
 import { readTopic } from '../reader/reader.ts';
 import { toEntry } from './entry.ts';
 import type { OutboxEntry } from './entry.ts';
-import { FATES_MAX } from './fates.ts';
 import type { Fate } from './fates.ts';
 import type { Ledger } from './ledger.ts';
 import { Uncopied, type SentFate } from './uncopied.ts';
@@ -27,8 +26,11 @@ export interface CopyListener {
    * just now.
    */
   lacks(entry: OutboxEntry, fate: SentFate): void;
-  /** The copy lacks more records than the outbox has kept, so `lacks` is not called for the oldest. */
-  lacksMore(): void;
+  /**
+   * The copy lacks more records than the outbox has kept, so `lacks` is not called for the oldest. The copy has those when each
+   * partition in `ends` has reached its offset.
+   */
+  lacksMore(ends: ReadonlyMap<number, number>): void;
   /** The server has lost records of the topic, or the whole topic. The copy may never get those that were sent. */
   doubted(): void;
 }
@@ -62,7 +64,7 @@ export async function tellEarlier(
   const ifUncopied = (local: number): SentFate | undefined =>
     uncopied?.fateOf(local, earlier.fateOf(local));
   let next = Math.min(earlier.firstPending, uncopied?.first ?? until);
-  let isCut = false;
+  let deletedTo = 0;
   while (next < until)
     try {
       const range = { from: { offset: next }, until: { offset: until } };
@@ -80,9 +82,9 @@ export async function tellEarlier(
       const isDeleted = error instanceof BrokerError && error.errorName === 'OFFSET_OUT_OF_RANGE';
       const start = isDeleted ? await earlier.start() : next;
       if (start <= next) throw error;
-      for (let local = Math.max(next, start - FATES_MAX); local < start; local++)
-        isCut ||= ifUncopied(local) !== undefined;
+      deletedTo = start;
       next = start;
     }
-  if (isCut) copy!.lacksMore();
+  const ends = uncopied?.missingEnds(deletedTo, until, (local) => earlier.fateOf(local));
+  if (ends !== undefined && ends.size > 0) copy!.lacksMore(ends);
 }

@@ -25,6 +25,8 @@ export class Uncopied {
   readonly #topic: string;
   readonly #ends: ReadonlyMap<number, number>;
   readonly #kept = new Map<number, SentFate>();
+  /** The spans that end with an uncopied record. Only the journal tells where their other records are. */
+  readonly #spans: readonly Sent[];
 
   static async of(local: Cluster, history: SentHistory, topic: string): Promise<Uncopied> {
     const sent = [...sentByPartition(history).values()].flat().filter((it) => it.topic === topic);
@@ -36,7 +38,8 @@ export class Uncopied {
     this.#ends = ends;
     const lacking = sent.filter((it) => this.#lacks(it.partition, it.baseOffset + it.count - 1));
     this.first = Math.min(...lacking.map(({ first }) => first));
-    this.areKept = lacking.every(({ locals }) => locals !== undefined);
+    this.#spans = lacking.filter(({ locals }) => locals === undefined);
+    this.areKept = this.#spans.length === 0;
     for (const { partition, baseOffset, locals = [] } of lacking)
       for (const [at, local] of locals.entries())
         this.#kept.set(local, { state: 'sent', topic, partition, offset: baseOffset + at });
@@ -47,6 +50,37 @@ export class Uncopied {
     const fate = known ?? this.#kept.get(local);
     if (fate?.state !== 'sent' || fate.topic !== this.#topic) return undefined;
     return this.#lacks(fate.partition, fate.offset) ? fate : undefined;
+  }
+
+  /**
+   * How far each partition of the copy must get to have the records that the outbox cannot supply. These are the entries
+   * before `start`, which are deleted, and those whose fate is forgotten. A partition that needs nothing is left out.
+   */
+  missingEnds(
+    start: number,
+    until: number,
+    known: (local: number) => Fate | undefined,
+  ): ReadonlyMap<number, number> {
+    const ends = new Map<number, number>();
+    /** The partitions that may still have such a record, each with the offset of the oldest one that can be supplied. */
+    const open = new Map<number, number>(this.#spans.map((it) => [it.partition, Infinity]));
+    let local = until - 1;
+    for (; local >= this.first && open.size > 0; local--) {
+      const fate = known(local) ?? this.#kept.get(local);
+      if (fate === undefined) break;
+      if (fate.state !== 'sent' || fate.topic !== this.#topic || !open.has(fate.partition))
+        continue;
+      if (local >= start && this.#lacks(fate.partition, fate.offset)) {
+        open.set(fate.partition, fate.offset);
+      } else {
+        open.delete(fate.partition);
+        ends.set(fate.partition, fate.offset + 1);
+      }
+    }
+    for (const { partition, first, baseOffset, count } of this.#spans)
+      if (first <= local && open.has(partition))
+        ends.set(partition, Math.min(baseOffset + count, open.get(partition)!));
+    return new Map([...ends].filter(([partition, end]) => this.#lacks(partition, end - 1)));
   }
 
   #lacks(partition: number, offset: number): boolean {
