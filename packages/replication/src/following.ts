@@ -16,7 +16,7 @@ import { reportHighWatermark } from './committing.ts';
 import { moveHighWatermark } from './invariants.ts';
 import { hasTooManyPendingBytes } from './mirroring.ts';
 import type { EpochEnd } from './reading.ts';
-import type { ReplicaState } from './replica-state.ts';
+import type { ReplicaState, UnstoredStart } from './replica-state.ts';
 
 /** What a leader sent for one partition. */
 export interface FetchedRecords {
@@ -62,7 +62,7 @@ export const followerPosition = (
   return {
     fetchOffset: log.logEndOffset,
     lastFetchedEpoch: log.latestEpoch,
-    logStartOffset: log.logStartOffset,
+    logStartOffset: confirmedStart(replica, log),
     highWatermark: log.highWatermark,
   };
 };
@@ -98,17 +98,34 @@ export const appendFetched = (
     // The log start offset must not exceed the high watermark. It advances further with the leader's next responses.
     const before = log.logStartOffset;
     log.deleteRecordsBefore(offset(Math.min(fetched.logStartOffset, log.highWatermark)));
-    if (mirror === undefined && log.logStartOffset > before) storeLogStart(replica);
+    if (mirror === undefined && log.logStartOffset > before) storeLogStart(replica, before);
   }
   return outcome;
 };
 
-const storeLogStart = (replica: ReplicaState): void => {
-  const storing = replica.storeLogStart?.().then(() => {
-    if (replica.storingLogStart === storing) replica.storingLogStart = undefined;
+/** The next fetch waits only for the first attempt. A follower with a full disk must go on hearing of deletions. */
+const storeLogStart = (replica: ReplicaState, before: Offset): void => {
+  const store = replica.storeLogStart;
+  if (store === undefined) return;
+  const unstored: UnstoredStart = {
+    storedOffset: replica.unstoredStart?.storedOffset ?? before,
+    firstAttempt: undefined,
+  };
+  replica.unstoredStart = unstored;
+  unstored.firstAttempt = new Promise<void>((endAttempt) => {
+    void store(endAttempt).then(() => {
+      if (replica.unstoredStart === unstored) replica.unstoredStart = undefined;
+      if (unstored.firstAttempt === undefined) replica.watchers.notify();
+      else endAttempt();
+    });
+  }).then(() => {
+    unstored.firstAttempt = undefined;
   });
-  replica.storingLogStart = storing;
 };
+
+/** The log start offset that outlasts a crash. */
+const confirmedStart = ({ unstoredStart }: ReplicaState, log: PartitionLog): Offset =>
+  offset(Math.min(log.logStartOffset, unstoredStart?.storedOffset ?? log.logStartOffset));
 
 /** How the log must start again before it can take what the leader has sent. Undefined if it need not. */
 const restartFor = (
@@ -172,8 +189,9 @@ const baseOffsetOf = (records: Uint8Array): Offset =>
  * flushed.
  */
 export const whenFetchable = (replica: ReplicaState): Promise<void> => {
-  const { log, flushed, storingLogStart } = replica;
-  if (storingLogStart !== undefined) return storingLogStart.then(() => whenFetchable(replica));
+  const { log, flushed } = replica;
+  const storing = replica.unstoredStart?.firstAttempt;
+  if (storing !== undefined) return storing.then(() => whenFetchable(replica));
   if (log === undefined || !mustFlushFirst(replica, log)) return Promise.resolve();
   return new Promise((resolve) => flushed.wait(log.logEndOffset, () => resolve()));
 };
@@ -196,7 +214,7 @@ const isFollowingIn = ({ role }: ReplicaState, epoch: LeaderEpoch): boolean =>
  * A fetch confirms to the leader that the follower has flushed all records before its offset, and that those before its
  * log start offset are deleted for good. The source of a mirror does not rely on that.
  */
-const mustFlushFirst = ({ mirror, storingLogStart }: ReplicaState, log: PartitionLog): boolean =>
+const mustFlushFirst = ({ mirror, unstoredStart }: ReplicaState, log: PartitionLog): boolean =>
   mirror === undefined
-    ? log.flushedOffset < log.logEndOffset || storingLogStart !== undefined
+    ? log.flushedOffset < log.logEndOffset || unstoredStart?.firstAttempt !== undefined
     : hasTooManyPendingBytes(log);

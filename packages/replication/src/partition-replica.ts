@@ -58,8 +58,11 @@ export interface PartitionReplicaOptions {
    * the cause.
    */
   readonly onReadFailed: (error: unknown) => void;
-  /** Makes the log start offset outlast a crash. It reports its own failures, and never rejects. */
-  readonly storeLogStart?: () => Promise<void>;
+  /**
+   * Makes the log start offset outlast a crash. If the first attempt fails, it calls `onFailed`, and resolves when a later
+   * one succeeds. It never rejects.
+   */
+  readonly storeLogStart?: (onFailed: () => void) => Promise<void>;
   /** Absent in a broker without peers. */
   readonly cluster?: ReplicaCluster;
   /** The replica copies a partition of another cluster. Clients read it and cannot write to it (mirroring.ts). */
@@ -100,7 +103,7 @@ export class PartitionReplica {
       highWatermarkFloor: 0,
       firstBatch: undefined,
       storeLogStart: options.storeLogStart,
-      storingLogStart: undefined,
+      unstoredStart: undefined,
       flushed: new Acknowledgements(),
       committed: new Acknowledgements(),
       watchers: new Watchers(),

@@ -30,6 +30,13 @@ export type Role =
       readonly servedAs?: PartitionAssignment | undefined;
     };
 
+export interface UnstoredStart {
+  /** The earlier log start offset, to which a crash may take the log back. */
+  readonly storedOffset: Offset;
+  /** Undefined once the first attempt to store the new offset has failed. */
+  firstAttempt: Promise<void> | undefined;
+}
+
 export interface ReplicaState {
   readonly topic: string;
   readonly partition: number;
@@ -46,9 +53,9 @@ export interface ReplicaState {
   /** Present only until the truncation that it needs has ended. */
   firstBatch: FirstBatch | undefined;
   /** As in `PartitionReplicaOptions`. */
-  readonly storeLogStart: (() => Promise<void>) | undefined;
+  readonly storeLogStart: ((onFailed: () => void) => Promise<void>) | undefined;
   /** Present while a follower stores the log start offset that it has taken over from the leader. */
-  storingLogStart: Promise<void> | undefined;
+  unstoredStart: UnstoredStart | undefined;
   /** Callbacks that wait for a flush of this log: of produce requests with acks=1, and of a follower's next fetch. */
   readonly flushed: Acknowledgements;
   /** Produce requests with acks=all. */

@@ -56,6 +56,7 @@ export class ReplicaCheckpoints {
   readonly #ceilings = new Map<string, Offset>();
   #removals = 0;
   #waiting: { readonly removal: number; readonly done: () => void }[] = [];
+  readonly #awaitingLogStarts: (() => void)[] = [];
   #timer: TimerHandle | undefined;
   /** Segments that were sealed since the recovery points were written. */
   #seals = 0;
@@ -78,9 +79,10 @@ export class ReplicaCheckpoints {
    * Writes the log start offsets, so that deleted records do not come back after a crash. Resolves when all earlier
    * deletions are written.
    */
-  readonly writeLogStarts = coalesce(() =>
-    this.#write(LOG_STARTS, this.#logStarts, (log) => log.logStartOffset),
-  );
+  readonly writeLogStarts = coalesce(async () => {
+    await this.#write(LOG_STARTS, this.#logStarts, (log) => log.logStartOffset);
+    for (const done of this.#awaitingLogStarts.splice(0)) done();
+  });
 
   readonly segmentSealed = (): void => {
     if (++this.#seals !== SEALS_PER_CHECKPOINT || this.#isClosed) return;
@@ -116,6 +118,11 @@ export class ReplicaCheckpoints {
       logStartOffset: this.#logStarts.get(id),
       firstDirtyOffset: this.#firstDirty.get(id),
     };
+  }
+
+  /** Call this after a write has failed. It resolves when a later one succeeds, such as the periodic one. */
+  whenLogStartsWritten(): Promise<void> {
+    return new Promise((resolve) => this.#awaitingLogStarts.push(resolve));
   }
 
   /** Keeps the values of a log that is closed and will be opened again. */

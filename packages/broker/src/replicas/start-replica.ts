@@ -51,11 +51,12 @@ export const startReplica = (
       logReadFailure(error);
       reportReadFailure(hosted, key, error);
     },
-    storeLogStart: () =>
+    storeLogStart: (onFailed) =>
       options.checkpoints.writeLogStarts().catch((error: unknown) => {
-        const message =
-          'the start of a log is not stored: after a crash, deleted records may return';
+        const message = 'the start of a log is not stored, so a deletion of records has to wait';
         logger.error(message, { ...key, error });
+        onFailed();
+        return options.checkpoints.whenLogStartsWritten();
       }),
     ...(replication === undefined ? {} : { cluster: replication.cluster }),
     ...mirror,
