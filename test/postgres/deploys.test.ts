@@ -128,6 +128,11 @@ async function start() {
             return new Promise((release) => resolve(release));
           };
         }),
+      /** Resolves when a call of this server has begun to wait for the claim of another. */
+      whenWaiting: () =>
+        new Promise<void>((resolve) => {
+          onQuery = (text) => (text.startsWith('select pg_sleep(') ? resolve() : undefined);
+        }),
       /** Starts the bridge, and lets time pass until it has caught up. That is for a call which no running server objects to. */
       async rollBack(): Promise<void> {
         let isDone = false;
@@ -171,6 +176,10 @@ async function start() {
     },
     migrate: async (options: TableOptions) =>
       pool.query(await postgres(pool).sql.syncTable('orders', options)),
+    /** Makes the stored calls look so old that nobody waits for their claims. */
+    backdate: () =>
+      pool.query(`update odradek.audiences set options = options ||
+        jsonb_build_object('setAtMs', (options ->> 'setAtMs')::float8 - ${UNCLAIMED_MS})`),
     hasStored: async ({ value }: TableOptions): Promise<boolean> =>
       (await pool.query("select from odradek.audiences where options ->> 'value' = $1", [value]))
         .rowCount === 1,
@@ -331,14 +340,45 @@ it('holds the call of an old server that has started its bridge first, and makes
   expect(written).toEqual([SHOWN, HIDDEN]);
 });
 
+it.each(['a column', 'the audience'])(
+  'shows nothing more if an old server restarts before the bridge of a new one that has hidden %s',
+  async (what) => {
+    const { warnings, written, newServer, running, setPrice, hasStored } = await start();
+    await running(WIDE);
+    const next = await newServer();
+    await (what === 'a column' ? next.call(NARROW) : next.end());
+    const restarted = await newServer();
+    const waiting = restarted.whenWaiting();
+    const calling = restarted.call(WIDE);
+    await Promise.race([waiting, calling]);
+    expect(await hasStored(WIDE)).toBe(false);
+    await setPrice(2);
+    await next.startBridge();
+    await calling;
+    await restarted.startBridge();
+    expect(written).toEqual([SHOWN, what === 'a column' ? HIDDEN : null]);
+    expect(warnings).toEqual(ROLLBACK.slice(0, 1));
+  },
+);
+
+it('warns if an old server that restarts takes out a field which a new one has added', async () => {
+  const { warnings, running } = await start();
+  await (await running(NARROW)).stop();
+  const next = await running(WIDE);
+  await running(NARROW);
+  expect(await next.row()).toEqual(HIDDEN);
+  expect(warnings).toEqual([expect.stringContaining('lack a field of the present ones')]);
+});
+
 it('lets no restart of an old server overtake a new one whose bridge has yet to start', async () => {
-  const { newServer, running } = await start();
+  const { newServer, running, backdate } = await start();
   const old = await running(WIDE);
   await old.call(ELSEWHERE);
   await old.caughtUp();
   await old.stop();
   const next = await newServer();
   await next.call(NARROW);
+  await backdate();
   const restarted = await running(WIDE);
   await restarted.call(ELSEWHERE);
   await restarted.caughtUp();
@@ -461,15 +501,17 @@ it('pauses for a migration that hides one column and brings back another', async
 });
 
 it('pauses for a server that keeps failing before its bridge, until one with the earlier call starts', async () => {
-  const { newServer, running, hasStored, setPrice } = await start();
+  const { warnings, newServer, running, hasStored, setPrice, backdate } = await start();
   const old = await running(WIDE);
   for (const price of [2, 3]) {
     await (await newServer()).call(NARROW);
     await old.pause();
     await setPrice(price);
     expect(await hasStored(NARROW)).toBe(true);
+    if (price === 3) await backdate();
     await running(WIDE);
     expect(await old.row()).toEqual({ ...SHOWN, price });
+    expect(warnings.splice(0)).toContainEqual(expect.stringContaining('has started no bridge for'));
   }
 });
 

@@ -6,6 +6,7 @@ import { appStateOf } from './app-state.ts';
 import type { Bridge, BridgeOptions } from './bridge/api.ts';
 import { startBridge, type StartedBridge } from './bridge/bridge.ts';
 import { warningOf } from './bridge/objections.ts';
+import { awaitingClaim } from './bridge/unclaimed-calls.ts';
 import { callRecordsOf } from './mutations/missing-calls.ts';
 import type { SqlMutationOptions } from './mutations/options.ts';
 import { outsideFunctionOf, type SqlFunction } from './mutations/sql-mutation.ts';
@@ -96,7 +97,8 @@ export function postgres(pool: Pool, host?: ScriptHost): Postgres {
       const count = await audiences.guard(table, options, bridges.size === 0, () =>
         declarations.during(async () => {
           await prepare();
-          const rows = await syncTable(pool, table, options);
+          const mustWait = awaitingClaim(declarations, () => audiences.noteOverwriting(table));
+          const rows = await syncTable(pool, table, options, mustWait);
           const synced = await declareSynced(
             pool,
             declarations,

@@ -6,6 +6,8 @@ import { topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { TableOptions } from './tables/options.ts';
 
 const ADVICE = 'for a second audience, give it a `name`';
+const OVERWRITES =
+  'a program has set other options for a table, and has started no bridge for 10 s: the rooms follow the earlier ones of this server, and may show again what was hidden';
 
 const textsIn = (expression: string): string[] => expression.match(/'[^']*'/g) ?? [];
 
@@ -13,6 +15,7 @@ export class SyncCalls {
   /** The last `room` of each audience. */
   readonly #rooms = new Map<string, string>();
   readonly #replaced = new Set<string>();
+  readonly #overwriting = new Set<string>();
   readonly #uncheckedTopics = new Set<string>();
 
   /**
@@ -54,6 +57,11 @@ export class SyncCalls {
     this.#rooms.delete(JSON.stringify([table, topic.name, name]));
   }
 
+  /** The call has overwritten options that may hide something, and that no bridge has claimed in time. */
+  noteOverwriting(table: string): void {
+    this.#overwriting.add(table);
+  }
+
   /** Only a bridge knows the app, and has a logger. */
   report(ports: readonly BridgePort[]): void {
     const logger = ports[0]?.logger;
@@ -67,5 +75,7 @@ export class SyncCalls {
         table,
       });
     this.#replaced.clear();
+    for (const table of this.#overwriting) logger.warn(OVERWRITES, { table });
+    this.#overwriting.clear();
   }
 }

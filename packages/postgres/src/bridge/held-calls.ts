@@ -14,6 +14,8 @@ export interface Joined {
   /** What the log may claim. */
   readonly declaration: Declaration;
   readonly held: readonly AudienceKey[];
+  /** The calls of an earlier release that take out what a later one has added. They are not held, since a later release may hide it again. */
+  readonly narrowing: readonly AudienceKey[];
 }
 
 /** Undefined if the audience is ended. */
@@ -37,6 +39,18 @@ function goesBack(called: Definition, survey: Survey): boolean {
   return !hidesToo || cameBefore(shown, called, present);
 }
 
+function narrowsAgain(called: Definition, survey: Survey): boolean {
+  const shown = entryOf(survey.own?.accepted, called.topic);
+  const present = inForce(called, survey);
+  if (shown === undefined || present === undefined || !hasShown(shown, called)) return false;
+  const shapes = shapesOf(survey);
+  return (
+    cameBefore(shown, called, present) &&
+    mayShowMore({ definitions: [called] }, present, shapes) &&
+    !mayShowMore({ definitions: [present] }, called, shapes)
+  );
+}
+
 function changesNothing({ synced, ended }: Declaration, survey: Survey): boolean {
   const isInForce = (called: Definition): boolean => {
     const present = inForce(called, survey);
@@ -58,5 +72,6 @@ export function joining(
   const declaration = { ...own, synced, ended };
   // A restart that changes nothing must not overtake a new server whose bridge has yet to start.
   const atMs = claim && changesNothing(declaration, survey) ? claim.atMs + 1 : own.atMs;
-  return { declaration: { ...declaration, atMs }, held: held.map(keyOf) };
+  const narrowing = own.synced.filter((it) => mayHold(it) && narrowsAgain(it, survey)).map(keyOf);
+  return { declaration: { ...declaration, atMs }, held: held.map(keyOf), narrowing };
 }

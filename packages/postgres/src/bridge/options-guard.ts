@@ -39,6 +39,8 @@ const AWAITS_CLAIM =
   'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
 const IS_HELD =
   'this server has started with earlier options that may show what the present ones hide: they hold when no running server has wanted the present ones for 10 s';
+const NARROWS =
+  'this server has started with earlier options that lack a field of the present ones: they hold at once. If it is an old server that has restarted during a deploy, restart a new one after it has gone';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -74,6 +76,9 @@ interface Refusal extends Judgement {
 
 const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
   stored.filter((it) => it.topic === topic);
+
+const tablesOf = (audiences: readonly AudienceKey[]): string =>
+  audiences.map((it) => it.table_name).join();
 
 const textOfStored = (survey: Survey, topic: string): string =>
   storedOf(survey, topic).map(textOf).sort().join();
@@ -342,10 +347,10 @@ export class OptionsGuard {
   ): Declaration {
     const called = withEarlierCalls(own, claim, storedOf(survey, topic));
     const mayHold = (it: Definition): boolean => this.#declarations.isStartingWith(it);
-    const { declaration, held } = joining(called, claim, survey, mayHold);
+    const { declaration, held, narrowing } = joining(called, claim, survey, mayHold);
     this.rollCall.addHeldCalls(declaration, held);
-    if (held.length > 0)
-      this.#logger.warn(IS_HELD, { topic, tables: held.map((it) => it.table_name).join() });
+    if (held.length > 0) this.#logger.warn(IS_HELD, { topic, tables: tablesOf(held) });
+    if (narrowing.length > 0) this.#logger.warn(NARROWS, { topic, tables: tablesOf(narrowing) });
     return declaration;
   }
 
@@ -388,7 +393,7 @@ export class OptionsGuard {
     if (isRecent && this.#wait(port.clock, survey, topic) < UNCLAIMED_MS) return true;
     this.#logger.warn(
       'a program without a bridge has changed the options of a table, or has ended an audience: the rooms follow that',
-      { topic, tables: changes.map((it) => it.table_name).join() },
+      { topic, tables: tablesOf(changes) },
     );
     return false;
   }

@@ -38,6 +38,7 @@ interface Request extends Omit<Audience, keyof Planned> {
 
 const SLOW_REHEARSAL_MS = 10_000;
 const REHEARSALS_MAX = 20;
+const WAIT_STEP_MS = 200;
 const QUERY_CANCELED = '57014';
 
 const RESOLVE = `
@@ -152,11 +153,28 @@ async function persisting<T>(work: () => Promise<T>): Promise<T> {
     }
 }
 
-/** Resolves with the number of rows that are in a room, or with undefined if there was nothing to do. */
+/** What a call says, under the name that the audience has in the database. */
+async function definitionOfCall(
+  sql: Queryable,
+  table: string,
+  plain: PlainOptions,
+): Promise<Definition> {
+  const request = await requestOf(sql, table, plain);
+  const { room, key, value } = request.subject;
+  const { version, is_exclusive: isExclusive, search_path: searchPath } = request;
+  const audience = keyOf((await readAudience(sql, request)) ?? request);
+  return { ...audience, version, isExclusive, room, key, value, searchPath };
+}
+
+/**
+ * Resolves with the number of rows that are in a room, or with undefined if there was nothing to do. Nothing is stored while
+ * `mustWait` resolves with true.
+ */
 export async function syncTable(
   pool: Pool,
   table: string,
   options: TableOptions,
+  mustWait?: (sql: Queryable, called: Definition) => Promise<boolean>,
 ): Promise<number | undefined> {
   const [plain, copies] = [plainOf(options), Boolean(options.copy)];
   const rehearsed = await persisting(() =>
@@ -164,8 +182,16 @@ export async function syncTable(
   );
   if (!rehearsed) return undefined;
   await interruptVacuum(pool, rehearsed.tables);
-  if (!(await whileChanging(pool, (sql) => defineAudience(sql, table, plain, { copies }))))
-    return undefined;
+  const define = async (sql: Queryable): Promise<boolean | 'waits'> =>
+    (await mustWait?.(sql, await definitionOfCall(sql, table, plain)))
+      ? 'waits'
+      : defineAudience(sql, table, plain, { copies });
+  let outcome = await whileChanging(pool, define);
+  while (outcome === 'waits') {
+    await reading(pool, (sql) => sql.query(`select pg_sleep(${WAIT_STEP_MS / 1000})`));
+    outcome = await whileChanging(pool, define);
+  }
+  if (!outcome) return undefined;
   await tidyTriggers(pool);
   return rehearsed.count;
 }
@@ -226,14 +252,11 @@ export const declareSynced = (
   hasStored: boolean,
 ): Promise<Definition> =>
   reading(pool, async (sql) => {
-    const request = await requestOf(sql, table, plainOf(options));
-    const { room, key, value } = request.subject;
-    const { topic, version, is_exclusive: isExclusive } = request;
-    const audience = keyOf((await readAudience(sql, request)) ?? request);
-    const said = { ...audience, version, isExclusive, room, key, value };
+    const said = await definitionOfCall(sql, table, plainOf(options));
+    const { topic } = said;
     const { atMs, present } = await storedNow(sql, topic);
     const own = hasStored ? present.find((it) => showsSame(it, said)) : undefined;
-    const synced = { ...said, setAtMs: own?.setAtMs ?? atMs, searchPath: request.search_path };
+    const synced = { ...said, setAtMs: own?.setAtMs ?? atMs };
     declarations.add(topic, { atMs, present, synced, ended: [] });
     return synced;
   });
