@@ -45,7 +45,8 @@ export class RecordRouter {
     this.#place = place;
     this.#options = options;
     this.rounds = new OpenRounds(changes, (room) => {
-      const message = 'a bridge has stopped within a transaction: pages show what has arrived';
+      const message =
+        'the rest of a transaction has not come, because its bridge has stopped or its topic is paused: pages show what has arrived';
       options.warnings.warn(message, { topic: place.topic, room });
       for (const listener of this.#listeners.get(room) ?? []) listener.onRoundAbandoned?.();
     });
