@@ -11,6 +11,7 @@ import { ClientPage, hideFields } from '../testing/client-page.ts';
 const RETURN_MS = 5000;
 const HELD_MS = 60_000;
 const RENAMED = 'may have had other keys';
+const REPEATED = 'a repeated call appends events';
 const DANGLING = 'stores the key of an event that its room lacks';
 
 const book = topic<string>('book', { keep: 'latest', partitions: 1 });
@@ -69,6 +70,7 @@ async function start(hasView: boolean, isNoted = false) {
     return {
       page,
       room: front.room(ROOM),
+      otherRoom: front.room('team/other'),
       refusals: () => refused.map((it) => it.errorName),
       comeBack: () => (page.setOffline(false), world.wait(RETURN_MS)),
     };
@@ -299,6 +301,67 @@ describe.each(['lost', 'pending'])(
       await bob.comeBack();
       expect(await valueOf('new')).toEqual({ about });
     }, 60_000);
+  },
+);
+
+describe('long after a restore that nothing has noted', () => {
+  async function startLate() {
+    const it = await start(false);
+    const former = await it.sayUnanswered('question');
+    await it.restore();
+    await it.world.wait(2 * HELD_MS);
+    for (const user of [it.ann, it.bob]) await user.comeBack();
+    await it.world.wait(2 * HELD_MS);
+    // After these, neither the server nor Bob's page has a reason to doubt a write.
+    for (const room of [it.bob.room, it.bob.otherRoom]) {
+      room.rows(book).subscribe(() => {});
+      await it.accepted(room.mutate(say, 'later'));
+    }
+    const [present] = (await it.entriesOf(comments))[1]!;
+    expect(present).not.toBe(former);
+    return { ...it, former, present };
+  }
+
+  it('new writes get the new key', async () => {
+    const { run, onServer, bob, accepted, former, present } = await startLate();
+    await accepted(bob.room.mutate(cite, former));
+    await accepted(bob.room.publish(notes, { key: 'new', value: { about: former } }));
+    expect((await run(onServer().get(book, 'cited')))?.value).toBe(present);
+    expect((await run(onServer().get(notes, 'new')))?.value).toEqual({ about: present });
+  });
+
+  it.each(['a call', 'a row'])(
+    '%s in another room is reported for the former key only',
+    async (kind) => {
+      const { world, bob, accepted, former, present } = await startLate();
+      const write = (about: string) =>
+        kind === 'a call'
+          ? bob.otherRoom.mutate(cite, about)
+          : bob.otherRoom.publish(notes, { key: 'new', value: { about } });
+      await accepted(write(present));
+      expect(logOf(world)).not.toContain(DANGLING);
+      await accepted(write(former));
+      expect(logOf(world)).toContain(DANGLING);
+    },
+  );
+});
+
+it.each([false, true])(
+  'logs the new keys of each call, if the restore is noted: %s',
+  async (isNoted) => {
+    const { world, run, ann, sayUnanswered, entriesOf, restore } = await start(false, isNoted);
+    await sayUnanswered('first');
+    ann.page.onConnection = (connection) => hideFields(connection, ['sequence']);
+    await run(ann.room.mutate(say, 'second'));
+    await ann.comeBack();
+    ann.page.setOffline(true);
+    ann.page.onConnection = () => {};
+    await restore();
+    await ann.comeBack();
+    const lines = logOf(world).split(REPEATED).slice(1).join();
+    const [, ...returned] = await entriesOf(comments);
+    expect(returned.map(([, text]) => text)).toEqual(['first', 'second']);
+    for (const [key] of returned) expect(lines).toContain(key);
   },
 );
 

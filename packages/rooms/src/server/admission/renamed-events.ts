@@ -22,6 +22,7 @@ import { SERVER_AHEAD_MS } from '../log/landmark-watch.ts';
 import { isUndoneUpTo } from '../log/undone-states.ts';
 import { AwaitsLostWrite, type Refused } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
+import { RepeatedEvents } from './repeated-events.ts';
 import {
   attachedForMs,
   isAfterRestore,
@@ -110,16 +111,18 @@ export async function unknownAmong(
   naming: Naming,
   named: readonly NamedKey[],
 ): Promise<UnknownKeys> {
-  const { partition, room, write } = naming;
+  const { services, partition, room, write } = naming;
   const unknown = new Map<string, string | undefined>();
   const tables = named.length === 0 ? [] : eventTablesOf(naming);
   if (tables.length === 0) return unknown;
   const restoredMs = await notedRestoreMs(partition, write);
   // Unlike other writes, a call nearly always has a time bound.
   const isUndated = write.call !== undefined && shownBy(write).boundMs === undefined;
-  if (restoredMs === undefined && !isUndated && !mayPredateAttachment(partition, write))
-    return unknown;
-  for (const { key } of named) unknown.set(key, undefined);
+  const isDoubted = restoredMs !== undefined || isUndated || mayPredateAttachment(partition, write);
+  const repeated = RepeatedEvents.of(services);
+  const examined = named.filter(({ key }) => isDoubted || repeated.renamedMs(key) !== undefined);
+  if (examined.length === 0) return unknown;
+  for (const { key } of examined) unknown.set(key, undefined);
   for (const it of tables) {
     // The event may have been appended through another server just before.
     if (it.partition !== partition && unknown.size > 0) await it.partition.sync();
@@ -129,6 +132,7 @@ export async function unknownAmong(
     });
   }
   const times = [restoredMs, write.acceptedMs, shownBy(write).boundMs, partition.attachedMs];
+  times.push(...examined.map(({ key }) => repeated.renamedMs(key)));
   const sinceMs = Math.min(...times.map((it) => it ?? Infinity)) - SERVER_AHEAD_MS;
   for (const it of tables) await search(naming, it, unknown, sinceMs);
   return unknown;
@@ -180,18 +184,19 @@ export async function danglingAmong(
   naming: Naming,
   keys: readonly string[],
 ): Promise<readonly string[]> {
-  const { partition, write } = naming;
+  const { services, partition, write } = naming;
   const boundMs = write.acceptedMs ?? shownBy(write).boundMs;
   if (keys.length === 0 || (await notedRestoreMs(partition, write)) !== undefined) return keys;
+  const renamed = keys.filter((key) => RepeatedEvents.of(services).renamedMs(key) !== undefined);
   // The key of a new write is rather one of another room.
-  if (boundMs === undefined) return mayPredateAttachment(partition, write) ? keys : [];
+  if (boundMs === undefined) return mayPredateAttachment(partition, write) ? keys : renamed;
   // A key begins with the end that the log had when it was made.
   const offset = Math.max(...keys.map(numberInEventKey));
   for (const log of new Set(eventTablesOf(naming).map((it) => it.partition))) {
     if (offset >= log.nextOffset) return keys;
     if (await isUndoneUpTo({ partition: log, proofCount: Infinity, boundMs }, offset)) return keys;
   }
-  return [];
+  return renamed;
 }
 
 /**

@@ -21,6 +21,7 @@ import {
   type NamedKey,
   type Naming,
 } from './renamed-events.ts';
+import { RepeatedEvents } from './repeated-events.ts';
 import { isFarFromRestore } from './restore-signs.ts';
 import type { WriteAge } from './seen-basis.ts';
 import { isJson } from './validate-form.ts';
@@ -53,13 +54,16 @@ export function withPresentReferences(
   const { services, allowance } = sender;
   const { room, topic, key } = write;
   const { partition } = services.logs.logAt({ topic, partition: plan.partition });
-  if (isFarFromRestore(partition, sender)) return authorize(write);
+  const isFar = isFarFromRestore(partition, sender);
+  const repeated = RepeatedEvents.of(services);
+  if (isFar && repeated.isEmpty) return authorize(write);
   // A row that exists has brought its key from an earlier write.
   const inKey = row !== undefined || key === null ? [] : eventKeysIn(utf8Encode(key));
   const inValue = eventKeysIn(write.value);
   const inHeaders = write.headers.flatMap(({ value }) => eventKeysIn(value));
   const named = [...inKey, ...inValue, ...inHeaders];
-  if (named.length === 0) return authorize(write);
+  if (named.every((it) => isFar && repeated.renamedMs(it.key) === undefined))
+    return authorize(write);
   const onSearch = (keys: number): void =>
     allowance.take('work', keys / KEYS_PER_ROW / READS_PER_RECORD);
   const naming: Naming = { services, partition, room, write: sender, onSearch };

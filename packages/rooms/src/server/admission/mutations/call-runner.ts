@@ -46,7 +46,8 @@ import {
   type Naming,
   type RenamedCall,
 } from '../renamed-events.ts';
-import { isAfterRestore } from '../restore-signs.ts';
+import { RepeatedEvents } from '../repeated-events.ts';
+import { isAfterRestore, mayPredateAttachment } from '../restore-signs.ts';
 import { MAY_NOT_WRITE, refused, type SentWrite } from '../validate-form.ts';
 import { ReadRows } from './read-rows.ts';
 import { storedResult } from './result.ts';
@@ -249,14 +250,20 @@ export class CallRunner {
   /** References in other rooms, in databases and in other systems are out of the server's sight. */
   async #tellNewKeys(
     { room, author, write, keysProof }: Calling,
-    keys: readonly string[],
+    storedKeys: readonly string[],
   ): Promise<void> {
     if (write === undefined || keysProof !== undefined) return;
-    if (!(await isAfterRestore(this.#partition, write))) return;
+    const isRestored = await isAfterRestore(this.#partition, write);
     const { name } = this.mutation;
+    const keys = storedKeys.map(keyInTable);
+    const fields = { mutation: name, room, user: author, keys: keys.slice(0, TOLD_KEYS_MAX) };
+    const repeated = RepeatedEvents.of(this.#services);
+    repeated.log({ ...fields, events: keys.length });
+    if (isRestored || mayPredateAttachment(this.#partition, write)) repeated.remember(keys);
+    if (!isRestored) return;
     this.#services.warnings.warn(
       'a call appends events that may have had other keys before a restore: look for references that end with the same 9 characters',
-      { mutation: name, room, user: author, keys: keys.slice(0, TOLD_KEYS_MAX).map(keyInTable) },
+      fields,
       name,
     );
   }
