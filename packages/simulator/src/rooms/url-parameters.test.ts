@@ -1,4 +1,5 @@
 /** Tests that a write which is made offline reaches the app of its address and no other, whatever the query is. */
+import { utf8Encode } from '@odradek/protocol/utf8';
 import { claimStorage, madeAtOf, type MadeAt, type RefusedWrite } from '@odradek/rooms/client';
 import { expect, it } from 'vitest';
 import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
@@ -282,6 +283,63 @@ it('takes no write offline at a new token, once a token has led to another app',
   expect((await open('token=other')).reason).toContain('is not known to be the same');
   network.isUp = true;
   expect((await open('token=2')).reason).toBeUndefined();
+});
+
+const CLAIMS = { iss: 'https://login.example', aud: ['shop', 'mail'], sub: 'änn', org_id: 1 };
+
+/** `route` chooses the app, in place of a proxy that reads the token. */
+function queryWith(claims: object, route = ''): string {
+  const payload = btoa(
+    String.fromCharCode(...utf8Encode(JSON.stringify({ ...CLAIMS, ...claims }))),
+  );
+  return `token=${route}head.${payload.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')}.signature`;
+}
+
+it.each([
+  { iss: 'https://other.example' },
+  { aud: 'blog' },
+  { sub: 'bob' },
+  { org_id: 2 },
+  { org_id: undefined },
+])('shows no data offline at a token with %o, but at a renewed one', async (claims) => {
+  const { network, visit, open } = await start();
+  await visit(queryWith({ exp: 1 }));
+  network.isUp = false;
+  expect((await open(queryWith(claims))).reason).toContain('is not known to be the same');
+  for (const jti of ['???', '>>>>', '~~~~~'])
+    expect((await open(queryWith({ exp: 2, jti, aud: ['mail', 'shop'] }))).reason).toBeUndefined();
+  for (const query of ['token=', 'token=undefined', 'token=a.bnVsbA.c', 'token=a.%.c'])
+    expect((await open(query)).reason).toBeUndefined();
+});
+
+it('learns which claims do not choose the app', async () => {
+  const { network, visit, open } = await start();
+  await visit(queryWith({}));
+  expect((await open(queryWith({ org_id: 2 }))).reason).toBeUndefined();
+  await visit(queryWith({ org_id: 2 }));
+  network.isUp = false;
+  expect((await open(queryWith({ org_id: 3 }))).reason).toBeUndefined();
+  expect((await open(queryWith({ aud: 'blog' }))).reason).toContain('is not known to be the same');
+});
+
+it('keeps its data from the app of a token with other claims', async () => {
+  const { visit, open, writeOffline, network, outcome } = await start();
+  const own = queryWith({});
+  await visit(own);
+  await writeOffline(own);
+  network.isUp = true;
+  expect((await open(queryWith({ aud: 'blog' }, 'other'))).reason).toContain(
+    'is not known to be the same',
+  );
+  await visit(own);
+  expect(await outcome()).toEqual({ sent: [own], refused: [] });
+});
+
+it('leaves its storage to a new app whose token differs only in the user', async () => {
+  const { visit, open, createOther } = await start(true);
+  await visit(queryWith({}));
+  await createOther();
+  expect((await open(queryWith({ sub: 'new' }, 'other'))).reason).toBeUndefined();
 });
 
 it.each([

@@ -30,6 +30,7 @@ import { KEPT_MS } from './recovery.ts';
 import type { RoomTable } from './room-table.ts';
 import { FRAME_LIMITS } from './server-link.ts';
 import type { ServerLinkOptions } from './server-link.ts';
+import { SUBJECT, changedClaims, claimsOf } from './url-parameters.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
 import { hasOtherToken, hasToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
 
@@ -147,7 +148,8 @@ export async function claimStorage(
 
 /**
  * A new token seldom leads to another app, and the session finds that out when it connects. So the server is asked first only
- * if the client would use another one's session, or if a token has led to another app before.
+ * if the client would use another one's session, if the token's claims show that it is no renewal, or if a token has led to
+ * another app before.
  */
 async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<string | undefined> {
   // An address without any token needs no further read.
@@ -156,13 +158,18 @@ async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<strin
   if (!hasOtherToken(app, claim.address)) return void claim.reachedApps?.add(app.id);
   if (!app.id || claim.reachedApps?.has(app.id)) return undefined;
   const isShared = await claim.isShared?.();
-  if (!isShared && !app.isTokenStrict) return undefined;
+  const changed = changedClaims(app, claim.address);
+  const needsAnswer = app.isTokenStrict || changed.length > 0;
+  if (!isShared && !needsAnswer) return undefined;
   const id = await askForApp(claim);
   claim.reachedApps?.add(id);
-  if (id === app.id || (id ? !isShared : !app.isTokenStrict)) return undefined;
-  await storage.transact('relaxed', async (transaction) =>
-    transaction.put(APP, 0, { ...(await readApp(transaction)), isTokenStrict: true }),
-  );
+  // An app that has replaced the storage's has other users, too.
+  const mayTakeOver = !isShared && changed.every((name) => name === SUBJECT);
+  if (id === app.id || (id ? mayTakeOver : !needsAnswer)) return undefined;
+  if (id)
+    await storage.transact('relaxed', async (transaction) =>
+      transaction.put(APP, 0, { ...(await readApp(transaction)), isTokenStrict: true }),
+    );
   return reasonOf(app, storedFormOf(claim.address));
 }
 
@@ -240,6 +247,7 @@ export async function admitApp(
   const varying = union(
     known.varying,
     isProof && known.parameters ? changedNames(known.parameters, address) : [],
+    isProof ? changedClaims(known, address) : [],
   );
   // The token may have chosen the other app, which then has not replaced the storage's.
   const isByToken = isOther && !!address && hasOtherToken(known, address);
@@ -269,7 +277,8 @@ export async function admitApp(
   } else if (isMixed || isByToken) await outbox.refusePending(OTHER_APP);
   else if (takesOver) await outbox.forgetAccepted();
   const noting = storage.transact('relaxed', async (transaction, head) => {
-    const { addresses, parameters, isQueryStrict, isTokenStrict } = await readApp(transaction);
+    const { addresses, parameters, isQueryStrict, isTokenStrict, claims } =
+      await readApp(transaction);
     const aside = isBack && ((await transaction.get(FORMER_APP, 1)) as KeptWrite[] | undefined);
     const onKept = aside && (await outbox.keep(transaction, aside));
     if (isOlder || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
@@ -288,6 +297,7 @@ export async function admitApp(
       varying,
       isQueryStrict: isQueryStrict && !isOther,
       isTokenStrict: isTokenStrict || (isByToken && isOlder),
+      claims: (address && claimsOf(address)) || (isOther ? undefined : claims),
     });
     return onKept;
   });

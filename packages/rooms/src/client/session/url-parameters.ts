@@ -1,4 +1,6 @@
 /** What a storage keeps of the query in an address. A query can choose the app, but a value in it can be a secret. */
+import { base64ToBytes } from '@odradek/protocol/base64';
+import { utf8Decode } from '@odradek/protocol/utf8';
 import { toggleRow } from '../../records/digest.ts';
 import type { MadeAt, StoredApp } from '../storage/format.ts';
 
@@ -10,6 +12,11 @@ const PLAIN = /^(?![^=]*(token|auth|jwt|ticket|key|secret|pass|pw|sig|session))[
 /** Parameters with such names are likely to choose the app. */
 const CHOOSING =
   /(tenant|org|organi.ation|app|project|workspace|account|env|environment)[_-]?(id)?$/i;
+/** The renewal of a JSON Web Token keeps these claims. */
+const LASTING = /^(iss|aud|sub)$/;
+
+/** The claim that names the user, as `changedClaims` calls it. */
+export const SUBJECT = '.sub';
 
 function digestOf(text: string): number {
   let digest = 0;
@@ -57,6 +64,37 @@ export const hasOtherToken = (
   { parameters }: Pick<StoredApp, 'parameters'>,
   address: string,
 ): boolean => parametersOf(address).some((it) => isToken(it) && parameters?.includes(it) === false);
+
+/** Empty unless the parameter has a JSON Web Token. */
+function payloadOf(parameter: string): [name: string, value: unknown][] {
+  const [, text = ''] = parameter.slice(nameOf(parameter).length).split('.');
+  const base64 = text.replaceAll('-', '+').replaceAll('_', '/') + '='.repeat(-text.length & 3);
+  try {
+    return Object.entries(JSON.parse(utf8Decode(base64ToBytes(base64)!)));
+  } catch {
+    return [];
+  }
+}
+
+/** What the address's tokens say of their app and their user, each as ".name=digest". Undefined if they say nothing. */
+export function claimsOf(address: string): string[] | undefined {
+  const claims = partsOf(address)
+    .filter(isToken)
+    .flatMap(payloadOf)
+    .filter(([name]) => LASTING.test(name) || CHOOSING.test(name))
+    .map(([name, value]) => digested(`.${name}=${JSON.stringify([value].flat().sort())}`));
+  return claims.length > 0 ? claims : undefined;
+}
+
+/** The names of the claims by which the address's token is no renewal of the stored app's, without those that are known to vary. */
+export function changedClaims({ claims, varying }: StoredApp, address: string): string[] {
+  const present = claimsOf(address);
+  if (!claims || !present) return [];
+  return [...claims, ...present]
+    .filter((it) => claims.includes(it) !== present.includes(it))
+    .map(nameOf)
+    .filter((name) => !varying?.includes(name));
+}
 
 /** Whether a page at this address may show the storage's data before a server has confirmed that it is the same app. */
 export function mayBorrow(app: StoredApp, address: string): boolean {

@@ -80,6 +80,8 @@ export interface StoredApp {
   readonly isQueryStrict?: boolean | undefined;
   /** Another token has led to another app, so a new one needs the answer of a server. */
   readonly isTokenStrict?: boolean | undefined;
+  /** As from `claimsOf`, of the last confirmed address that has had any. Their names can be among `varying`. */
+  readonly claims?: readonly string[] | undefined;
 }
 
 /** An app that a new one has replaced at its address. It may still be restored from a backup. */
