@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 235;
 export const FIRST_MESSAGE_KIB = { app: 87, bus: 108 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 115, tables: 124 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 116, tables: 124 };
 
 const STORED = '/stored';
 const MESSAGE = `

@@ -118,6 +118,18 @@ it('a storage knows that a token has led to another app', async () => {
   expect(await claim(3, dial)).toBeUndefined();
 });
 
+it('a storage knows the claims of its token', async () => {
+  const { data, clock } = await start('token-claims-769d1a03');
+  const storage = await storageWith(data.tables);
+  function claim(aud: string): Promise<string | undefined> {
+    const claims = { iss: 'login', aud, sub: 'ann', exp: 2 };
+    const token = `head.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.signature`;
+    return claimStorage(storage, { address: `${ADDRESS}?token=${token}`, clock, dial: noNetwork });
+  }
+  expect(await claim('shop')).toBeUndefined();
+  expect(await claim('blog')).toContain('is not known to be the same');
+});
+
 // The maker `made-at` has written both.
 it.each(['made-at-232611c3', 'held-writes-265795f5'])(
   'a write of %s knows the address at which it was made',

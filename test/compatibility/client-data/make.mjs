@@ -210,6 +210,16 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** The address has a JSON Web Token. */
+  async 'token-claims'(stage) {
+    const claims = { iss: 'login', aud: 'shop', sub: 'ann', exp: 1 };
+    const token = `head.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.signature`;
+    const { front, session, dumps } = await startClient(stage, `?token=${token}`);
+    await until(() => dumps.at(-1).includes('"claims"'));
+    await Promise.all([front.close(), session.close()]);
+    return { tables: dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
