@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { Bus } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';
+import { callers } from '../../../packages/client/src/bus/callers.ts';
 import type { SuiteContext } from './context.ts';
 import { numbered, until } from './context.ts';
 
@@ -55,10 +56,12 @@ export function closingTests(context: SuiteContext): void {
         const topic = await context.newTopic();
         await context.fill(topic, numbered(1));
         const bus = context.bus();
+        // Only V8 reveals the caller. In other engines the default limit ends the wait.
+        const limit = callers() === undefined ? {} : { timeoutMs: Infinity };
         let isClosed = false;
         await READERS[kind]!(bus, topic, async () => {
           await bus.admin.listTopics();
-          await bus.close({ timeoutMs: Infinity });
+          await bus.close(limit);
           isClosed = true;
         });
         await until('the handler continues', () => isClosed);
