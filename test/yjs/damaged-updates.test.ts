@@ -4,6 +4,7 @@ import * as Y from 'yjs';
 import { SeededRandom } from '../../packages/simulator/src/seeded-random.ts';
 import { applyUpdates } from '../../packages/yjs/src/apply-updates.ts';
 import { checkUpdate } from '../../packages/yjs/src/check-update.ts';
+import { hasGaps } from '../../packages/yjs/src/gaps.ts';
 import { campaign } from '../support/campaign.ts';
 
 const { seeds, rounds, report } = campaign('yjs-damage', 60);
@@ -92,6 +93,7 @@ it.each(seeds)('whole updates give what Yjs gives, in any order and overlap (see
       checkUpdate(update);
       applyUpdates(doc, [update]);
     }
+    expect(hasGaps(doc)).toBe(false);
     expect(Y.equalSnapshots(Y.snapshot(doc), Y.snapshot(plain))).toBe(true);
     expect(typesOf(doc).map((it) => it.toJSON())).toEqual(typesOf(plain).map((it) => it.toJSON()));
   }

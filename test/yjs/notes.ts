@@ -1,6 +1,8 @@
 /** A server with a shared note, and people who edit it over real sockets. */
+import { cp, rm } from 'node:fs/promises';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { join } from 'node:path';
 import { defineApp, refuse, type RoomClient } from '@odradek/rooms';
 import { RoomProvider, yjsTopic } from '@odradek/yjs';
 import { onTestFinished } from 'vitest';
@@ -8,6 +10,7 @@ import type * as Y from 'yjs';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { connect } from '../../packages/node/src/entries/index.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 
 export const notes = yjsTopic('notes', { partitions: 1 });
 const UNLIMITED = { recordsPerSecond: 1_000_000 };
@@ -29,6 +32,8 @@ export interface NoteServer {
   whileStopped(work: () => Promise<void>): Promise<void>;
   /** The users who may not write. */
   readonly readers: Set<string>;
+  /** A further address of the server, which stays through `whileStopped`. */
+  addSite(): ReturnType<typeof siteOf>;
   open(user: string, doc?: Y.Doc): Promise<Editor>;
 }
 
@@ -60,9 +65,14 @@ export async function startNoteServer(
     for (const server of detaches.keys()) detaches.set(server, broker.attach(server));
   }
 
-  async function open(user: string, doc?: Y.Doc): Promise<Editor> {
+  async function addSite(): ReturnType<typeof siteOf> {
     const site = await siteOf(broker);
     detaches.set(site.server, site.detach);
+    return site;
+  }
+
+  async function open(user: string, doc?: Y.Doc): Promise<Editor> {
+    const site = await addSite();
     const sockets: Socket[] = [];
     let isOffline = false;
     site.server.on('connection', (socket) => (isOffline ? socket.destroy() : sockets.push(socket)));
@@ -93,11 +103,26 @@ export async function startNoteServer(
     };
   }
   return {
-    ...{ readers, open, whileStopped },
+    ...{ readers, addSite, open, whileStopped },
     get broker() {
       return broker;
     },
   };
+}
+
+/** The first backup is that of an empty server. */
+export async function startWithBackup() {
+  const folder = await temporaryFolder();
+  onTestFinished(async () => void (await folder[Symbol.asyncDispose]()));
+  const [dataDir, backup] = [join(folder.path, 'data'), join(folder.path, 'backup')];
+  const server = await startNoteServer({ dataDir });
+  const copy = (from: string, to: string): Promise<void> =>
+    server.whileStopped(async () => {
+      await rm(to, { recursive: true, force: true });
+      await cp(from, to, { recursive: true });
+    });
+  await copy(dataDir, backup);
+  return { server, backUp: () => copy(dataDir, backup), restore: () => copy(backup, dataDir) };
 }
 
 /** The names of the updates and pieces in the room. */

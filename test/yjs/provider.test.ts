@@ -1,33 +1,16 @@
 /** Tests `RoomProvider` against a room server. */
-import { cp, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { OutcomeUnknown } from '@odradek/client/client-errors';
 import { RoomError, topic } from '@odradek/rooms';
 import { RoomProvider, type YjsTopic } from '@odradek/yjs';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
-import { temporaryFolder } from '../support/temporary-folder.ts';
-import { notes, piecesOf, startNoteServer, type Editor } from './notes.ts';
+import { notes, piecesOf, startNoteServer, startWithBackup, type Editor } from './notes.ts';
 
 /** The default of `limits.recordBytes`. */
 const RECORD_BYTES = 262_144;
 
 const reads = (editor: Editor, text: string): Promise<void> =>
   expect.poll(() => editor.text.toString()).toBe(text);
-
-async function startWithBackup() {
-  const folder = await temporaryFolder();
-  onTestFinished(async () => void (await folder[Symbol.asyncDispose]()));
-  const [dataDir, backup] = [join(folder.path, 'data'), join(folder.path, 'backup')];
-  const server = await startNoteServer({ dataDir });
-  await server.whileStopped(() => cp(dataDir, backup, { recursive: true }));
-  const restore = (): Promise<void> =>
-    server.whileStopped(async () => {
-      await rm(dataDir, { recursive: true });
-      await cp(backup, dataDir, { recursive: true });
-    });
-  return { server, restore };
-}
 
 it('shares changes, also those that were made offline or before the provider', async () => {
   const server = await startNoteServer();

@@ -1,7 +1,10 @@
 /** A document cannot be read or written. */
 export class DocumentError extends Error {
   override readonly name = 'DocumentError';
-  /** 'Deleted', 'UnknownFormat', 'InvalidUpdate', 'Destroyed', or the server's name for a refusal, such as 'NotAllowed'. */
+  /**
+   * 'Deleted', 'UnknownFormat', 'InvalidUpdate', 'UpdatesMissing', 'Destroyed', or the server's name for a refusal, such as
+   * 'NotAllowed'.
+   */
   readonly errorName: string;
 
   constructor(errorName: string, reason: string) {

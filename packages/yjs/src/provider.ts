@@ -1,12 +1,14 @@
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock, Subscribe, TimerHandle } from '@odradek/ports';
 import type { PublicUser, RefusedWrite, Room, Rows, Store } from '@odradek/rooms';
+import type { FrontRoom } from '@odradek/rooms/client';
 import type { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { EditSender } from './edit-sender.ts';
 import { Entries, applyEntries, type Changes } from './entries.ts';
 import { DocumentError } from './errors.ts';
 import { CLAIMS, FORMAT, HEAD } from './format.ts';
+import { GapWatch, hasGaps } from './gaps.ts';
 import { Merger } from './merger.ts';
 import { RefusedEdits, hasText } from './refused-edits.ts';
 import { RoomAwareness } from './room-awareness.ts';
@@ -15,6 +17,8 @@ import type { Fields, YjsTopic } from './topic.ts';
 
 /** A merge removes entries in many writes. One comparison follows them all. */
 const COMPARE_AFTER_MS = 1000;
+/** A storage may have room for single changes, but not for the whole document. */
+const WHOLE_WRITES_MAX = 3;
 
 interface Host {
   readonly clock: Clock;
@@ -29,6 +33,11 @@ export interface DocumentSnapshot {
   readonly isReady: boolean;
   /** Whether changes of this provider wait for the server. */
   readonly hasUnsent: boolean;
+  /**
+   * Whether the document is ready, but cannot show some changes, because it lacks earlier ones on which they depend. If
+   * that lasts for a minute online, `onError` gets the `DocumentError` 'UpdatesMissing'.
+   */
+  readonly hasGaps: boolean;
   /** Why the document cannot be read, or why changes do not reach the others. */
   readonly error: Error | undefined;
 }
@@ -46,6 +55,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly awareness: Awareness;
   readonly #room: Room;
   readonly #host: Host;
+  readonly #outbox: FrontRoom['front']['mirror'];
   readonly #rows: Rows<Fields>;
   readonly #entries = new Entries();
   readonly #writer: RowWriter;
@@ -55,6 +65,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly #crowdedOut = new RefusedEdits();
   readonly #movedNames = new Set<string>();
   readonly #presence: RoomAwareness;
+  readonly #gaps: GapWatch;
   readonly #listeners = new Set<() => void>();
   readonly #unsubscribe: readonly (() => void)[];
   /** Exists after an accepted write, so that readers never write. */
@@ -72,12 +83,28 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   #isDoubted: boolean;
   /** Whether all rows have to be read: at the start, and after an error. */
   #isBehind = true;
-  #snapshot: DocumentSnapshot = { isReady: false, hasUnsent: false, error: undefined };
+  /** The id that the browser's storage has until it is cleared. */
+  #storageId: string | undefined;
+  /** Whether a cleared storage has lost the writes that would bring the document back after a restore. */
+  #isUnkept: boolean;
+  /** How often the whole document was written since then. */
+  #wholeWrites = 0;
+  /** Whether this browser was seen to write the document. Otherwise its user may only be allowed to read. */
+  #isWriter = false;
+  #snapshot: DocumentSnapshot = {
+    isReady: false,
+    hasUnsent: false,
+    hasGaps: false,
+    error: undefined,
+  };
 
   constructor(room: Room, topic: YjsTopic, doc: Y.Doc = new Y.Doc()) {
     if (topic?.hasSets !== true) throw new RangeError('the topic must be a result of yjsTopic()');
     [this.doc, this.#room, this.#rows] = [doc, room, room.rows(topic)];
     this.#host = (room as Room & { readonly host: Host }).host;
+    this.#outbox = (room as FrontRoom).front.mirror;
+    this.#storageId = this.#outbox.writer;
+    this.#isUnkept = this.#storageId !== undefined && this.#outbox.wasCleared(this.#storageId);
     this.#isDoubted = doc.store.clients.size > 0;
     // The id of `doc` would do for one provider only.
     this.#writer = new RowWriter(room, topic, new Y.Doc().clientID);
@@ -87,6 +114,10 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     });
     this.#presence = new RoomAwareness(doc, room.presence, `yjs:${topic.name}`);
     this.awareness = this.#presence.awareness;
+    this.#gaps = new GapWatch(doc, this.#host.clock, () => {
+      const reason = `the document ${topic.name} of the room ${room.name} cannot show some changes, because earlier ones are missing: a restore has lost them, or the server has refused them`;
+      this.#host.report(new DocumentError('UpdatesMissing', reason));
+    });
     const onUpdate = doc.on('update', (update, origin, _, { local }) =>
       this.#edited(update, origin, local),
     );
@@ -97,6 +128,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#unsubscribe = [
       this.#rows.onChange((keys) => this.#read(keys)),
       room.onRefused((write) => (write.topic === topic.name ? this.#keep(write) : undefined)),
+      room.subscribe(() => this.#watchGaps()),
+      listen(this.#outbox.lanes.listeners, () => this.#noteStorage()),
       () => doc.off('update', onUpdate),
       () => doc.off('destroy', onDestroy),
       ...hiding.map((event) => () => globalThis.removeEventListener?.(event, onHide)),
@@ -126,6 +159,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     this.#failure = undefined;
     if (this.#refused.isEmpty) return this.#compare();
+    if (this.#isWholeDue) this.#writeWhole();
     this.#sender.watch(this.#refused.writeAgain(this.#writer));
     this.#changed();
     void this.#compareStored();
@@ -159,10 +193,42 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     return (this.#failure as DocumentError | undefined)?.errorName === 'StorageFailed';
   }
 
+  get #isWholeDue(): boolean {
+    return this.#isUnkept && this.#isWriter && this.#failure === undefined;
+  }
+
+  #noteStorage(): void {
+    const before = this.#storageId;
+    this.#storageId = this.#outbox.writer;
+    if (before === undefined || before === this.#storageId) return;
+    this.#isUnkept = true;
+    this.#wholeWrites = 0;
+    // The outbox is still dropping its former writes.
+    void Promise.resolve().then(() => {
+      if (this.#isUnkept && this.#isWriter) this.resume();
+    });
+  }
+
+  /** No change is stored without those that it depends on, unless the storage is failing anyway. */
+  #send(update: Uint8Array): void {
+    this.#isWriter = true;
+    if (this.#isWholeDue) this.#writeWhole();
+    else this.#sender.add(update);
+  }
+
+  /** The room may have all of it. But the outbox keeps an accepted write, and sends it again after a restore. */
+  #writeWhole(): void {
+    this.#wholeWrites++;
+    this.#isUnkept = false;
+    this.#isAhead = false;
+    this.#isDoubted = false;
+    this.#sender.writeWhole(this.doc);
+  }
+
   #edited(update: Uint8Array, origin: unknown, isLocal: boolean): void {
     if (origin === this) return;
     // What another provider loads at the start is mostly in the room. What a person types is stored at once.
-    if (this.#isReady || isLocal) this.#sender.add(update);
+    if (this.#isReady || isLocal) this.#send(update);
     else this.#isAhead = true;
     this.#isAhead ||= !this.#isReady && this.#isDoubted;
     if (this.#hasStorageFailed && this.#comparison === undefined) this.#compareLater();
@@ -173,7 +239,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   #writeAll(): void {
     if (this.#hasStorageFailed) this.#failure = undefined;
     if (!this.#isReady && this.#isAhead && this.#failure === undefined) {
-      this.#sender.add(Y.encodeStateAsUpdate(this.doc));
+      this.#send(Y.encodeStateAsUpdate(this.doc));
       this.#isAhead = this.#isDoubted = false;
     } else if (this.#isReady && (this.#isAhead || this.#comparison !== undefined)) this.#compare();
     this.#sender.write();
@@ -194,9 +260,11 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     }
     const changes: Changes = { added: [], problems: [], hasRemoved: false };
     const all = this.#isBehind ? this.#rows.getSnapshot().rows.keys() : [];
-    for (const key of new Set([...keys, ...all]))
+    const changed = new Set([...keys, ...all]);
+    for (const key of changed)
       if (key !== HEAD && key !== CLAIMS)
         this.#entries.setRow(key, this.#rows.get(key)?.value, changes);
+    this.#isWriter ||= [...changed].some((key) => this.#rows.isPending(key));
     for (const reason of changes.problems)
       this.#host.report(new DocumentError('InvalidUpdate', reason));
     const isFirst = isReady && (!this.#isReady || this.#isBehind);
@@ -247,7 +315,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
 
   /** Writes what the room lacks: content from before the provider, or what a restored server has lost. */
   #compare(): void {
-    if (
+    if (this.#isWholeDue) this.#writeWhole();
+    else if (
       this.#isReady &&
       this.#failure === undefined &&
       this.#rows.getLoading().error === undefined
@@ -256,7 +325,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
       for (const update of this.#sender.held) Y.applyUpdate(known, update);
       this.#isAhead = this.#isDoubted = false;
       if (!Y.equalSnapshots(Y.snapshot(known), Y.snapshot(this.doc)))
-        this.#sender.add(Y.encodeStateAsUpdate(this.doc, Y.encodeStateVector(known)));
+        this.#send(Y.encodeStateAsUpdate(this.doc, Y.encodeStateVector(known)));
     }
     this.#changed();
   }
@@ -279,6 +348,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const [name = ''] = Object.keys(write.value ?? {});
     const mayMove =
       write.errorName === 'RecordTooLarge' && hasText(write) && !this.#movedNames.has(name);
+    this.#isWriter = true;
     if (mayMove) this.#movedNames.add(name);
     else this.#fail(new DocumentError(write.errorName, write.reason));
     if (!hasText(write)) return write.discard();
@@ -311,6 +381,9 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     if (this.#failure === undefined && this.#listeners.size === 0) this.#host.report(error);
     this.#failure ??= error as Error;
+    // The write that has failed may be that of the whole document.
+    this.#isUnkept ||=
+      this.#hasStorageFailed && this.#wholeWrites > 0 && this.#wholeWrites < WHOLE_WRITES_MAX;
     this.#merger?.stop();
     [this.#merger, this.#isAhead] = [undefined, true];
     this.#changed();
@@ -328,14 +401,22 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#changed();
   }
 
+  #watchGaps(): void {
+    const { error, progress } = this.#rows.getLoading();
+    const isLoaded = this.#isReady && error === undefined && progress === undefined;
+    this.#gaps.check(!this.#isEnded && isLoaded && this.#room.getSnapshot().state === 'joined');
+  }
+
   #changed(): void {
+    this.#watchGaps();
     const before = this.#snapshot;
     const isReady = this.#isReady;
     const hasUnsent = this.#isAhead || this.#sender.held.length + this.#sender.unanswered > 0;
     const error = this.#failure ?? this.#rows.getLoading().error;
-    if (isReady === before.isReady && hasUnsent === before.hasUnsent && error === before.error)
-      return;
-    this.#snapshot = { isReady, hasUnsent, error };
+    const next = { isReady, hasUnsent, hasGaps: isReady && hasGaps(this.doc), error };
+    const names = Object.keys(next) as (keyof DocumentSnapshot)[];
+    if (names.every((name) => next[name] === before[name])) return;
+    this.#snapshot = next;
     notify(this.#listeners, (thrown) => this.#host.report(thrown));
   }
 

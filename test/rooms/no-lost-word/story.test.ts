@@ -36,10 +36,6 @@ class Story {
   #isReachable = true;
   /** What the backup has, until it is restored. */
   #backedUp: readonly string[] | undefined;
-  /** The documents that were open when the storage was cleared. Undefined again once the tabs have settled. */
-  #heirs: Set<Page> | undefined;
-  /** Whether the tabs have yet to settle after the restore. */
-  #isRestoreNew = false;
 
   constructor(site: WritingSite, browser: PersistentBrowser, random: SeededRandom) {
     [this.#site, this.#browser, this.#random] = [site, browser, random];
@@ -55,15 +51,6 @@ class Story {
 
   async take(step: (typeof STEPS)[number]): Promise<void> {
     const page = this.#random.pick(this.pages);
-    await this.#perform(step, page);
-    const hadHeirs = (this.#heirs?.size ?? 0) > 0;
-    if (step === 'reload' || step === 'close') this.#heirs?.delete(page);
-    if (this.#heirs?.size !== 0 || !this.#isRestoreNew || !(hadHeirs || step === 'disk')) return;
-    // The server, the storage and the documents have all lost the earlier words, and the later ones depend on those.
-    for (const { kind, name } of this.made) if (kind === 'word') this.cleared.add(name);
-  }
-
-  async #perform(step: (typeof STEPS)[number], page: Page): Promise<void> {
     if (step === 'clear') await this.#untilWordsAreOpen();
     const changes = this.#changes();
     if (step === 'reload') {
@@ -95,8 +82,6 @@ class Story {
   async settle(): Promise<void> {
     for (const page of this.pages)
       await until(() => page.evaluate(() => tab.isSettled() || void tab.resume()).then(Boolean));
-    this.#heirs = undefined;
-    this.#isRestoreNew = false;
   }
 
   #changes(): Change[] {
@@ -115,7 +100,6 @@ class Story {
   async #backUpOrRestore(): Promise<void> {
     if (this.#backedUp !== undefined) {
       this.#backedUp = undefined;
-      this.#isRestoreNew = true;
       return this.#site.restore();
     }
     this.#backedUp = await this.#site.names();
@@ -152,8 +136,7 @@ class Story {
         undefined,
         { polling: 20 },
       );
-    // Words are not excused: the open documents have them.
-    this.#heirs = new Set(this.pages);
+    // Words are not excused: the open documents have them, and store them again.
     for (const { kind, name } of this.made)
       if (kind !== 'word' && !safe.includes(name)) this.cleared.add(name);
   }

@@ -47,12 +47,7 @@ const code = `
   import { openBus } from '@odradek/web/bus';
   import { RoomProvider, yjsTopic } from '@odradek/yjs';
   const [errors, refused] = [[], []];
-  let note;
-  const onError = ({ errorName, message }) => {
-    errors.push({ errorName, message });
-    // Refused text has lost its stored copy.
-    if (errorName === 'StorageCleared') note.resume();
-  };
+  const onError = ({ errorName, message }) => errors.push({ errorName, message });
   // A write rejects if the storage is cleared while it is being stored.
   const unlessCleared = (error) => {
     if (error.errorName !== 'StorageFailed') throw error;
@@ -61,7 +56,7 @@ const code = `
   const room = bus.room('team');
   room.rows('tasks').subscribe(() => {});
   room.onRefused(({ topic, value }) => topic === 'tasks' && refused.push(...Object.keys(value)));
-  note = new RoomProvider(room, yjsTopic('notes'));
+  const note = new RoomProvider(room, yjsTopic('notes'));
   note.subscribe(() => {});
   const text = note.doc.getText();
   globalThis.tab = {
