@@ -6,7 +6,7 @@ import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
 import { Bus, SchemaMismatch, connect, serdes, topic } from '@odradek/client';
 import type { BusSnapshot, StandardSchema } from '@odradek/client';
 import type { SuiteContext } from './context.ts';
-import { errorOf } from './context.ts';
+import { errorOf, revealsCallers } from './context.ts';
 
 interface Order {
   readonly id: number;
@@ -262,7 +262,8 @@ function statusTests(context: SuiteContext, connected: () => Bus): void {
 
 function closeTests(context: SuiteContext, connected: () => Bus): void {
   it('ends a loop that closes the bus', async () => {
-    const bus = connected();
+    const errors: string[] = [];
+    const bus = context.bus({ onError: (error) => errors.push((error as Error).name) });
     const name = await context.newTopic(1);
     await bus.send(name, { value: 1 });
     for await (const message of bus.consume(name, { group: `g-${name}`, from: 'earliest' })) {
@@ -271,6 +272,7 @@ function closeTests(context: SuiteContext, connected: () => Bus): void {
     }
     await expect(bus.send(name, { value: 2 })).rejects.toThrow('closed');
     expect(bus.status.getSnapshot()).toMatchObject({ connection: 'closed', producer: 'closed' });
+    expect(errors).toEqual(revealsCallers() ? [] : ['HandlersAbandoned']);
   });
 
   it('is closed at the end of its `await using` block, or when its signal is aborted', async () => {

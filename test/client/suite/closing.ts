@@ -2,9 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { Bus } from '@odradek/client';
 import { Transactions } from '@odradek/client/transactions';
-import { callers } from '../../../packages/client/src/bus/callers.ts';
 import type { SuiteContext } from './context.ts';
-import { numbered, until } from './context.ts';
+import { numbered, revealsCallers, until } from './context.ts';
 
 type Read = (bus: Bus, topic: string, handle: () => Promise<void>) => Promise<void>;
 
@@ -55,9 +54,9 @@ export function closingTests(context: SuiteContext): void {
       async (kind) => {
         const topic = await context.newTopic();
         await context.fill(topic, numbered(1));
-        const bus = context.bus();
-        // Only V8 reveals the caller. In other engines the default limit ends the wait.
-        const limit = callers() === undefined ? {} : { timeoutMs: Infinity };
+        const errors: string[] = [];
+        const bus = context.bus({ onError: (error) => errors.push((error as Error).name) });
+        const limit = revealsCallers() ? { timeoutMs: Infinity } : {};
         let isClosed = false;
         await READERS[kind]!(bus, topic, async () => {
           await bus.admin.listTopics();
@@ -65,6 +64,7 @@ export function closingTests(context: SuiteContext): void {
           isClosed = true;
         });
         await until('the handler continues', () => isClosed);
+        expect(errors).toEqual(revealsCallers() ? [] : ['HandlersAbandoned']);
       },
     );
 

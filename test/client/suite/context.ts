@@ -3,6 +3,7 @@ import { Admin, Bus, Cluster, Consumer, Producer } from '@odradek/client';
 import type { ClientHost, ClusterOptions, ConsumerOptions, TopicPartition } from '@odradek/client';
 import type { AbortSignalLike } from '@odradek/ports';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
+import { callers } from '../../../packages/client/src/bus/callers.ts';
 import type { ControlledBroker } from '../../support/broker-control.ts';
 import type { TestEnvironment } from './environment.ts';
 
@@ -18,6 +19,9 @@ export const SUITE_CONFIG: Readonly<Record<string, string>> = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '100',
 };
 const TIMEOUT_MS = 60_000;
+
+/** Only V8 tells `close` that a handler has called it. In other engines a short limit ends the wait, with an error. */
+export const revealsCallers = (): boolean => callers() !== undefined;
 
 export class SuiteContext {
   readonly environment: TestEnvironment;
