@@ -4,7 +4,7 @@ import { RoomProvider } from '@odradek/yjs';
 import { describe, expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
 import { startBrowser, type Browser, type Tab } from './browser.ts';
-import { notes, startNoteServer, startWithBackup, type NoteServer } from './notes.ts';
+import { notes, piecesOf, startNoteServer, startWithBackup, type NoteServer } from './notes.ts';
 
 const MINUTE_MS = 60_000;
 const STORAGE_FAILED = new RoomError({ errorName: 'StorageFailed', reason: 'the disk is full' });
@@ -31,8 +31,162 @@ async function expectText(server: NoteServer, browser: Browser, text: string): P
   expect(bob.provider.getSnapshot().hasGaps).toBe(false);
 }
 
+const joined = ({ front }: Tab): Promise<void> =>
+  expect.poll(() => front.room('note').getSnapshot().state).toBe('joined');
+
+const sent = ({ front }: Tab): Promise<void> =>
+  expect.poll(() => front.getSnapshot()).toMatchObject({ pending: 0, refused: 0 });
+
+/** Returns a function that counts the copies which the tab has begun to write. With `failure` none is stored. */
+function watchCopies({ front }: Tab, failure?: Error): () => number {
+  const room = front.room('note');
+  const update = room.update.bind(room);
+  const ids = new Set<string>();
+  vi.spyOn(room, 'update').mockImplementation((topic, key, fields) => {
+    const [name, text] = Object.entries(fields as object)[0]!;
+    if (!name.includes('+') || !text) return update(topic, key, fields);
+    ids.add(name.split(':')[0]!);
+    return failure ? Promise.reject(failure) : update(topic, key, fields);
+  });
+  return () => ids.size;
+}
+
+/** Lets the pause pass after which a tab writes a copy by itself. */
+async function pause(tab: Tab): Promise<void> {
+  for (let passedMs = 0; passedMs < 5000; passedMs++) {
+    tab.clock.advance(1);
+    await tab.front.outbox.unsent();
+  }
+}
+
+async function startWithLargeText(bytes: number, quotas = {}) {
+  const server = await startNoteServer({}, quotas);
+  const browser = await startBrowser(server, 'ada');
+  const tab = await browser.open();
+  await tab.type('x'.repeat(bytes));
+  await tab.provider.flush();
+  return { server, browser, tab };
+}
+
 describe('after the storage was cleared', () => {
-  it.each(['restore clear type', 'clear restore type', 'clear type restore', 'clear restore'])(
+  it('a tab that reaches the server keeps the text for a restore without any edit', async () => {
+    const { server, restore, browser, tab } = await startWithText();
+    await tab.clearStorage();
+    await joined(tab);
+    await pause(tab);
+    await sent(tab);
+    await tab.kill();
+    await restore();
+    await expectText(server, browser, 'saved lost');
+  });
+
+  it('a tab that cannot reach the server, as after a logout, stores nothing by itself', async () => {
+    const { browser, tab } = await startWithText();
+    browser.isOffline = true;
+    await tab.clearStorage();
+    await pause(tab);
+    await tab.provider.destroy();
+    expect(await tab.front.outbox.unsent()).toEqual({ pending: 0, refused: 0 });
+  });
+
+  it.each(['', ' later'])('a deleted document does not return (typed: "%s")', async (typed) => {
+    const { server, browser, tab } = await startWithText();
+    browser.isOffline = true;
+    await tab.clearStorage();
+    await tab.type(typed);
+    await server.broker.room('note').delete();
+    browser.isOffline = false;
+    tab.front.resume();
+    await expect.poll(() => tab.provider.getSnapshot().error?.message).toContain('Deleted');
+    await pause(tab);
+    await sent(tab);
+    expect((await server.open('bob')).text.toString()).toBe('');
+  });
+
+  it('text that another provider has discarded does not return', async () => {
+    const { server, tab } = await startWithText();
+    const other = new RoomProvider(tab.front.room('note'), notes);
+    server.readers.add('ada');
+    await tab.type(' refused');
+    await expect.poll(() => other.getSnapshot().error?.message).toContain('read only');
+    await other.discard();
+    server.readers.clear();
+    await tab.clearStorage();
+    await joined(tab);
+    await pause(tab);
+    await sent(tab);
+    expect((await server.open('bob')).text.toString()).toBe('saved lost');
+  });
+
+  it('a user who may only read by now gets no error', async () => {
+    const { server, tab } = await startWithText();
+    const copies = watchCopies(tab);
+    server.readers.add('ada');
+    await tab.clearStorage();
+    await joined(tab);
+    await pause(tab);
+    await sent(tab);
+    expect(tab.provider.getSnapshot()).toMatchObject({ hasUnsent: false, error: undefined });
+    expect([copies(), tab.errors]).toEqual([1, ['StorageCleared']]);
+  });
+
+  it.each([200_000, 330_000])(
+    'a quota of %i bytes does not stop a document of 100 kB',
+    async (roomStoredBytes) => {
+      const { server, tab } = await startWithLargeText(100_000, { roomStoredBytes });
+      const bob = await server.open('bob');
+      const before = piecesOf(bob).length;
+      await tab.clearStorage();
+      await tab.type(' later');
+      await sent(tab);
+      await expect.poll(() => piecesOf(bob).length).toBeLessThanOrEqual(before + 1);
+      await tab.type(' and more');
+      await tab.provider.flush();
+      await sent(tab);
+      await expect.poll(() => bob.text.toString().slice(100_000)).toBe(' later and more');
+      expect(tab.provider.getSnapshot().error).toBeUndefined();
+    },
+  );
+
+  it.each([
+    [3, 1],
+    [9, 0],
+  ])('edits of a document of %i MiB arrive, with %i copies', async (mebibytes, count) => {
+    const { tab } = await startWithLargeText(mebibytes * 2 ** 20);
+    const copies = watchCopies(tab);
+    await tab.clearStorage();
+    await tab.type(' later');
+    await tab.provider.flush();
+    await tab.front.flush();
+    expect([copies(), tab.provider.getSnapshot().error]).toEqual([count, undefined]);
+  });
+
+  it('one copy for each clearing serves all providers, also later ones', async () => {
+    const { tab } = await startWithText();
+    const room = tab.front.room('note');
+    const others = [new RoomProvider(room, notes), new RoomProvider(room, notes)];
+    await tab.type(' more');
+    await tab.provider.flush();
+    const copies = watchCopies(tab);
+    for (const count of [1, 2]) {
+      await tab.clearStorage();
+      await joined(tab);
+      await pause(tab);
+      await sent(tab);
+      // Two providers may draw the same pause.
+      expect(copies()).toBeGreaterThanOrEqual(count);
+    }
+    const written = copies();
+    expect(written).toBeLessThanOrEqual(4);
+    others.push(new RoomProvider(room, notes));
+    for (const other of others) {
+      other.doc.getText().insert(0, 'new ');
+      await other.destroy();
+    }
+    expect(copies()).toBe(written);
+  });
+
+  it.each(['restore clear type', 'clear restore type', 'clear type restore'])(
     'no text is lost if the tab ends offline after: %s',
     async (steps) => {
       const { server, restore, browser, tab } = await startWithText();
@@ -42,7 +196,7 @@ describe('after the storage was cleared', () => {
         else if (step === 'clear') await tab.clearStorage();
         else await tab.type(' later');
       await tab.kill();
-      await expectText(server, browser, steps.includes('type') ? 'saved lost later' : 'saved lost');
+      await expectText(server, browser, 'saved lost later');
     },
   );
 
@@ -106,33 +260,56 @@ describe('after the storage was cleared', () => {
     await expect.poll(() => next.text.toString()).toBe('saved lost refused');
   });
 
-  it('a failed write of the whole document is repeated', async () => {
+  it('a copy that the storage has failed is repeated with the next edit', async () => {
     const { server, restore, browser, tab } = await startWithText();
-    vi.spyOn(tab.front.room('note'), 'update').mockRejectedValue(STORAGE_FAILED);
+    watchCopies(tab, STORAGE_FAILED);
     await tab.clearStorage();
-    await expect(tab.provider.flush()).rejects.toBe(STORAGE_FAILED);
-    await expect.poll(() => tab.front.room('note').getSnapshot().state).toBe('joined');
-    vi.mocked(tab.front.room('note').update).mockRestore();
     await tab.type(' later');
-    tab.clock.advance(1000);
-    await expect.poll(() => tab.provider.getSnapshot()).toMatchObject({ hasUnsent: false });
+    await sent(tab);
+    vi.mocked(tab.front.room('note').update).mockRestore();
+    await tab.type(' again');
     await tab.kill();
     await restore();
-    await expectText(server, browser, 'saved lost later');
+    await expectText(server, browser, 'saved lost later again');
   });
 
-  it('a storage that cannot take the whole document gets it three times', async () => {
+  it('a storage that cannot take the copy gets it three times, and edits go on', async () => {
     const { tab } = await startWithText();
-    const update = vi.spyOn(tab.front.room('note'), 'update').mockRejectedValue(STORAGE_FAILED);
+    const copies = watchCopies(tab, STORAGE_FAILED);
     await tab.clearStorage();
-    await expect.poll(() => tab.front.room('note').getSnapshot().state).toBe('joined');
-    for (let attempt = 0; attempt < 3; attempt++) {
-      await expect(tab.provider.flush()).rejects.toBe(STORAGE_FAILED);
-      tab.provider.resume();
+    for (const letter of 'abcde') {
+      await tab.type(letter);
+      await tab.provider.flush();
+      await sent(tab);
     }
-    await tab.provider.flush();
-    expect(update.mock.calls.filter(([, key]) => key !== 'head')).toHaveLength(3);
+    expect(copies()).toBe(3);
   });
+});
+
+it('merges, deletions, subdocuments and a second provider cause no gap', async () => {
+  const server = await startNoteServer();
+  const editors = [await server.open('ada'), await server.open('bob')];
+  const reader = await server.open('cy');
+  const seen = new Set<boolean>();
+  for (const { provider } of [...editors, reader])
+    provider.subscribe(() => seen.add(provider.getSnapshot().hasGaps));
+  const { doc } = editors[0]!.provider;
+  const stored = new Y.Doc();
+  for (let round = 0; round < 60; round++) {
+    for (const { text } of editors) {
+      text.insert(text.length >> 1, 'word '.repeat(40));
+      text.delete(text.length >> 2, 120);
+    }
+    doc.getMap('parts').set('part', new Y.Doc());
+    Y.applyUpdate(stored, Y.encodeStateAsUpdate(doc));
+    stored.getText().insert(0, 'stored ');
+    Y.applyUpdate(doc, Y.encodeStateAsUpdate(stored), 'another provider');
+    for (const { provider } of editors) await provider.flush();
+    if (round % 20 === 19) seen.add((await server.open('dee')).provider.getSnapshot().hasGaps);
+  }
+  await expect.poll(() => reader.text.toString() === doc.getText().toString()).toBe(true);
+  expect(piecesOf(reader).length).toBeLessThan(60);
+  expect([...seen]).toEqual([false]);
 });
 
 describe('a change that depends on a missing one', () => {
@@ -161,8 +338,6 @@ describe('a change that depends on a missing one', () => {
     text.insert(0, 'ab');
     text.delete(0, 1);
   };
-  const joined = ({ front }: Tab): Promise<void> =>
-    expect.poll(() => front.room('note').getSnapshot().state).toBe('joined');
 
   it.each([
     ['an insertion', typeLetters, 'ab'],

@@ -39,6 +39,7 @@ export interface NoteServer {
 
 export async function startNoteServer(
   options: Parameters<typeof startBroker>[0] = {},
+  quotas: { readonly roomStoredBytes?: number } = {},
 ): Promise<NoteServer> {
   const readers = new Set<string>();
   const app = defineApp({
@@ -51,7 +52,7 @@ export async function startNoteServer(
         presence: true,
       },
     },
-    limits: { user: UNLIMITED, connection: UNLIMITED },
+    limits: { ...quotas, user: UNLIMITED, connection: UNLIMITED },
   });
   let broker = await startBroker({ ...options, app, port: 0 });
   onTestFinished(() => broker.stop());

@@ -39,12 +39,6 @@ export class EditSender {
     else this.#writer.draft(update);
   }
 
-  /** Writes the whole document at once, in place of the changes that are not written yet. */
-  writeWhole(doc: Y.Doc): void {
-    this.held.splice(0, Infinity, Y.encodeStateAsUpdate(doc));
-    this.write();
-  }
-
   /** Forgets the changes that are not written yet. */
   dropHeld(): void {
     this.held.length = 0;

@@ -1,7 +1,6 @@
 import { listen, notify, subscribeOf } from '@odradek/ports';
 import type { Clock, Subscribe, TimerHandle } from '@odradek/ports';
 import type { PublicUser, RefusedWrite, Room, Rows, Store } from '@odradek/rooms';
-import type { FrontRoom } from '@odradek/rooms/client';
 import type { Awareness } from 'y-protocols/awareness';
 import * as Y from 'yjs';
 import { EditSender } from './edit-sender.ts';
@@ -9,16 +8,16 @@ import { Entries, applyEntries, type Changes } from './entries.ts';
 import { DocumentError } from './errors.ts';
 import { CLAIMS, FORMAT, HEAD } from './format.ts';
 import { GapWatch, hasGaps } from './gaps.ts';
-import { Merger } from './merger.ts';
+import { Merger, type MergerParts } from './merger.ts';
 import { RefusedEdits, hasText } from './refused-edits.ts';
 import { RoomAwareness } from './room-awareness.ts';
 import { RowWriter } from './row-writer.ts';
+import { SpareCopy } from './spare-copy.ts';
+import { StorageWatch } from './storage-watch.ts';
 import type { Fields, YjsTopic } from './topic.ts';
 
 /** A merge removes entries in many writes. One comparison follows them all. */
 const COMPARE_AFTER_MS = 1000;
-/** A storage may have room for single changes, but not for the whole document. */
-const WHOLE_WRITES_MAX = 3;
 
 interface Host {
   readonly clock: Clock;
@@ -55,7 +54,6 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly awareness: Awareness;
   readonly #room: Room;
   readonly #host: Host;
-  readonly #outbox: FrontRoom['front']['mirror'];
   readonly #rows: Rows<Fields>;
   readonly #entries = new Entries();
   readonly #writer: RowWriter;
@@ -66,6 +64,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly #movedNames = new Set<string>();
   readonly #presence: RoomAwareness;
   readonly #gaps: GapWatch;
+  readonly #copy: SpareCopy;
   readonly #listeners = new Set<() => void>();
   readonly #unsubscribe: readonly (() => void)[];
   /** Exists after an accepted write, so that readers never write. */
@@ -83,12 +82,6 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   #isDoubted: boolean;
   /** Whether all rows have to be read: at the start, and after an error. */
   #isBehind = true;
-  /** The id that the browser's storage has until it is cleared. */
-  #storageId: string | undefined;
-  /** Whether a cleared storage has lost the writes that would bring the document back after a restore. */
-  #isUnkept: boolean;
-  /** How often the whole document was written since then. */
-  #wholeWrites = 0;
   /** Whether this browser was seen to write the document. Otherwise its user may only be allowed to read. */
   #isWriter = false;
   #snapshot: DocumentSnapshot = {
@@ -102,12 +95,12 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (topic?.hasSets !== true) throw new RangeError('the topic must be a result of yjsTopic()');
     [this.doc, this.#room, this.#rows] = [doc, room, room.rows(topic)];
     this.#host = (room as Room & { readonly host: Host }).host;
-    this.#outbox = (room as FrontRoom).front.mirror;
-    this.#storageId = this.#outbox.writer;
-    this.#isUnkept = this.#storageId !== undefined && this.#outbox.wasCleared(this.#storageId);
     this.#isDoubted = doc.store.clients.size > 0;
     // The id of `doc` would do for one provider only.
-    this.#writer = new RowWriter(room, topic, new Y.Doc().clientID);
+    const random = new Y.Doc().clientID;
+    this.#writer = new RowWriter(room, topic, random);
+    const storage = new StorageWatch(room, topic);
+    this.#copy = new SpareCopy({ ...this.#parts, doc, storage, random });
     this.#sender = new EditSender(this.#writer, this.#host.clock, {
       onAccepted: () => this.#accepted(),
       onFailed: (error) => this.#writeFailed(error),
@@ -128,8 +121,11 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#unsubscribe = [
       this.#rows.onChange((keys) => this.#read(keys)),
       room.onRefused((write) => (write.topic === topic.name ? this.#keep(write) : undefined)),
-      room.subscribe(() => this.#watchGaps()),
-      listen(this.#outbox.lanes.listeners, () => this.#noteStorage()),
+      room.subscribe(() => this.#checkWaits()),
+      storage.start({
+        onCleared: () => this.#copy.storageCleared(),
+        onDropped: (hadRefused) => this.#storeLostChanges(hadRefused),
+      }),
       () => doc.off('update', onUpdate),
       () => doc.off('destroy', onDestroy),
       ...hiding.map((event) => () => globalThis.removeEventListener?.(event, onHide)),
@@ -159,8 +155,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     this.#failure = undefined;
     if (this.#refused.isEmpty) return this.#compare();
-    if (this.#isWholeDue) this.#writeWhole();
     this.#sender.watch(this.#refused.writeAgain(this.#writer));
+    this.#copyIfDue();
     this.#changed();
     void this.#compareStored();
   }
@@ -185,7 +181,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   async destroy(): Promise<void> {
     if (!this.#isEnded) this.#writeAll();
     this.#end(new DocumentError('Destroyed', 'the provider is destroyed'));
-    await this.#sender.stored;
+    await Promise.all([this.#sender.stored, this.#copy.stored]);
   }
 
   /** Later edits are stored, and depend on the one that was not. So it is tried again with them, and when the page is hidden. */
@@ -193,36 +189,27 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     return (this.#failure as DocumentError | undefined)?.errorName === 'StorageFailed';
   }
 
-  get #isWholeDue(): boolean {
-    return this.#isUnkept && this.#isWriter && this.#failure === undefined;
+  get #parts(): Omit<MergerParts, 'onFailed'> {
+    const { clock } = this.#host;
+    return { rows: this.#rows, entries: this.#entries, writer: this.#writer, clock };
   }
 
-  #noteStorage(): void {
-    const before = this.#storageId;
-    this.#storageId = this.#outbox.writer;
-    if (before === undefined || before === this.#storageId) return;
-    this.#isUnkept = true;
-    this.#wholeWrites = 0;
-    // The outbox is still dropping its former writes.
-    void Promise.resolve().then(() => {
-      if (this.#isUnkept && this.#isWriter) this.resume();
-    });
+  /** If the refused changes had left the outbox before it was cleared, another tab may have discarded them. */
+  #storeLostChanges(hadRefused: boolean): void {
+    if (this.#isWriter && (hadRefused || this.#refused.isEmpty)) this.resume();
   }
 
-  /** No change is stored without those that it depends on, unless the storage is failing anyway. */
   #send(update: Uint8Array): void {
     this.#isWriter = true;
-    if (this.#isWholeDue) this.#writeWhole();
-    else this.#sender.add(update);
+    this.#sender.add(update);
+    this.#copyIfDue();
   }
 
-  /** The room may have all of it. But the outbox keeps an accepted write, and sends it again after a restore. */
-  #writeWhole(): void {
-    this.#wholeWrites++;
-    this.#isUnkept = false;
-    this.#isAhead = false;
-    this.#isDoubted = false;
-    this.#sender.writeWhole(this.doc);
+  /** The changes go first, so that the copy cannot take their space. */
+  #copyIfDue(): void {
+    if (!this.#copy.isDue || this.#failure !== undefined) return;
+    this.#sender.write();
+    this.#copy.write();
   }
 
   #edited(update: Uint8Array, origin: unknown, isLocal: boolean): void {
@@ -256,6 +243,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const problem = this.#problemOfHead();
     if (problem !== undefined) {
       this.#sender.dropHeld();
+      if (problem.errorName === 'Deleted') this.#copy.withdraw();
       return this.#end(problem);
     }
     const changes: Changes = { added: [], problems: [], hasRemoved: false };
@@ -270,6 +258,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const isFirst = isReady && (!this.#isReady || this.#isBehind);
     [this.#isReady, this.#isBehind] = [this.#isReady || isReady, false];
     applyEntries(this.doc, changes.added, this);
+    this.#copy.noteEntries(changes.added);
     if (isFirst && (this.#isDoubted || this.#isAhead)) void this.#compareStored();
     else if (changes.hasRemoved && this.#isReady) this.#compareLater();
     else this.#isDoubted ||= changes.hasRemoved;
@@ -315,8 +304,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
 
   /** Writes what the room lacks: content from before the provider, or what a restored server has lost. */
   #compare(): void {
-    if (this.#isWholeDue) this.#writeWhole();
-    else if (
+    if (
       this.#isReady &&
       this.#failure === undefined &&
       this.#rows.getLoading().error === undefined
@@ -332,19 +320,15 @@ export class RoomProvider implements Store<DocumentSnapshot> {
 
   #accepted(): void {
     if (this.#failure === undefined) {
-      const parts = {
-        rows: this.#rows,
-        entries: this.#entries,
-        writer: this.#writer,
-        clock: this.#host.clock,
-      };
-      this.#merger ??= new Merger({ ...parts, onFailed: (error) => this.#writeFailed(error) });
+      const onFailed = (error: unknown): void => this.#writeFailed(error);
+      this.#merger ??= new Merger({ ...this.#parts, onFailed });
       this.#merger.check();
     }
     this.#changed();
   }
 
   #keep(write: RefusedWrite): Promise<void> | undefined {
+    if (this.#copy.dropsRefused(write, !this.#refused.isEmpty)) return write.discard();
     const [name = ''] = Object.keys(write.value ?? {});
     const mayMove =
       write.errorName === 'RecordTooLarge' && hasText(write) && !this.#movedNames.has(name);
@@ -381,9 +365,6 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     if (this.#failure === undefined && this.#listeners.size === 0) this.#host.report(error);
     this.#failure ??= error as Error;
-    // The write that has failed may be that of the whole document.
-    this.#isUnkept ||=
-      this.#hasStorageFailed && this.#wholeWrites > 0 && this.#wholeWrites < WHOLE_WRITES_MAX;
     this.#merger?.stop();
     [this.#merger, this.#isAhead] = [undefined, true];
     this.#changed();
@@ -401,14 +382,17 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#changed();
   }
 
-  #watchGaps(): void {
+  /** Only the time counts in which the provider would hear from the server. */
+  #checkWaits(): void {
     const { error, progress } = this.#rows.getLoading();
     const isLoaded = this.#isReady && error === undefined && progress === undefined;
-    this.#gaps.check(!this.#isEnded && isLoaded && this.#room.getSnapshot().state === 'joined');
+    const isLive = !this.#isEnded && isLoaded && this.#room.getSnapshot().state === 'joined';
+    this.#gaps.check(isLive);
+    this.#copy.check(isLive && this.#isWriter && this.#failure === undefined);
   }
 
   #changed(): void {
-    this.#watchGaps();
+    this.#checkWaits();
     const before = this.#snapshot;
     const isReady = this.#isReady;
     const hasUnsent = this.#isAhead || this.#sender.held.length + this.#sender.unanswered > 0;

@@ -1,8 +1,8 @@
 /** Adds updates to a room's rows, and removes them. Rows are used again, so compaction leaves few records. */
 import type { Room, RoomWrite, Rows } from '@odradek/rooms';
-import type { Entry } from './entries.ts';
+import type { Entry, PlacedPiece } from './entries.ts';
 import { DocumentError } from './errors.ts';
-import { FORMAT, HEAD, ROW_BYTES, bytesOf, piecesOf, type Piece } from './format.ts';
+import { COPY_MARK, FORMAT, HEAD, ROW_BYTES, bytesOf, piecesOf, type Piece } from './format.ts';
 import type { Fields, YjsTopic } from './topic.ts';
 
 /** Writers begin at different rows, so that they seldom fill the same one. */
@@ -56,14 +56,15 @@ export class RowWriter {
 
   addPieces(pieces: readonly Piece[]): Promise<RoomWrite[]> {
     const writes = this.#rows.get(HEAD) ? [] : [this.set(HEAD, { [FORMAT + this.id]: '' })];
-    for (const piece of pieces) {
-      const key = this.#place(piece, this.#current);
-      this.#taken.add(key);
-      writes.push(
-        this.set(key, { [piece.name]: piece.text }).finally(() => this.#taken.delete(key)),
-      );
-    }
+    for (const piece of pieces) writes.push(this.#write(this.#placed(piece)));
     return Promise.all(writes);
+  }
+
+  /** Returns at once, with one write for each piece. */
+  addCopy(update: Uint8Array): { pieces: PlacedPiece[]; writes: Promise<RoomWrite>[] } {
+    const id = this.id + COPY_MARK + (this.#sequence++).toString(36);
+    const pieces = piecesOf(id, update).map((piece) => this.#placed(piece));
+    return { pieces, writes: pieces.map((piece) => this.#write(piece)) };
   }
 
   /** Has the update written if the page ends before `dropDrafts`, even if no code of the page runs any more. */
@@ -90,9 +91,12 @@ export class RowWriter {
   }
 
   remove(entries: readonly Entry[]): Promise<RoomWrite[]> {
+    return this.removePieces(entries.flatMap(({ pieces }) => pieces));
+  }
+
+  removePieces(pieces: readonly PlacedPiece[]): Promise<RoomWrite[]> {
     const names = new Map<string, string[]>();
-    for (const { key, name } of entries.flatMap(({ pieces }) => pieces))
-      names.set(key, [...(names.get(key) ?? []), name]);
+    for (const { key, name } of pieces) names.set(key, [...(names.get(key) ?? []), name]);
     const writes: Promise<RoomWrite>[] = [];
     for (const [key, all] of names)
       while (all.length > 0) writes.push(this.unset(key, all.splice(0, REMOVED_AT_ONCE)));
@@ -105,6 +109,16 @@ export class RowWriter {
 
   unset(key: string, names: readonly string[]): Promise<RoomWrite> {
     return this.set(key, Object.fromEntries(names.map((name) => [name, undefined])));
+  }
+
+  #placed(piece: Piece): PlacedPiece {
+    const key = this.#place(piece, this.#current);
+    this.#taken.add(key);
+    return { ...piece, key };
+  }
+
+  #write({ key, name, text }: PlacedPiece): Promise<RoomWrite> {
+    return this.set(key, { [name]: text }).finally(() => this.#taken.delete(key));
   }
 
   /** Returns the key of the row for the piece, and counts the piece in `filling`. */

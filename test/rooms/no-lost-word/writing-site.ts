@@ -41,6 +41,8 @@ export interface WritingTab {
   refused(): string[];
   errors(): { errorName: string; message: string }[];
   signOut(): Promise<void>;
+  /** Why the tab may not use its user's data any more. */
+  closed(): string | undefined;
 }
 
 const code = `
@@ -74,22 +76,24 @@ const code = `
     text: () => (note.getSnapshot().isReady ? text.toString() : undefined),
     refused: () => refused,
     errors: () => errors,
+    closed: () => bus.getSnapshot().closed,
     signOut: () => bus.signOut({ discardUnsent: true }),
   };
 `;
 
 export interface WritingSite extends RestorableSite {
-  readonly rules: { isRefusing: boolean };
+  /** `user` is whom the server finds in a new connection. */
+  readonly rules: { isRefusing: boolean; user: string };
   /** The names of the changes that a new reader finds. */
   names(): Promise<string[]>;
 }
 
 export async function startWritingSite(): Promise<WritingSite> {
-  const rules = { isRefusing: false };
+  const rules = { isRefusing: false, user: 'ann' };
   const write = () => !rules.isRefusing || refuse('not now');
   const app = defineApp({
     topics: [notes, tasks],
-    authenticate: () => ({ id: 'ann' }),
+    authenticate: () => ({ id: rules.user }),
     rooms: { team: { read: () => true, write: { notes: write, tasks: write }, presence: true } },
   });
   const files = await serveSite({ code });

@@ -1,0 +1,168 @@
+/**
+ * A cleared storage has lost the writes that would bring the document back after a restore. A copy of the whole document
+ * takes their place, because the outbox keeps it like any accepted write. Each change is also written by itself, so a
+ * copy that fails is no error of the document.
+ */
+import type { Clock, TimerHandle } from '@odradek/ports';
+import type { RefusedWrite, RoomWrite, Rows } from '@odradek/rooms';
+import * as Y from 'yjs';
+import type { Entries, Entry, PlacedPiece } from './entries.ts';
+import { CLAIMS, COPY_MARK } from './format.ts';
+import type { RowWriter } from './row-writer.ts';
+import type { StorageWatch } from './storage-watch.ts';
+import type { Fields } from './topic.ts';
+
+/** As Base64, a much larger copy would push its own beginning out of the 16 MiB of kept writes. */
+const COPY_BYTES_MAX = 8 * 2 ** 20;
+const ATTEMPTS_MAX = 3;
+/** In this time the rows tell of a deletion. Tabs wait for different times, so that one copy serves them all. */
+const PAUSE_MS_MIN = 1000;
+const PAUSE_MS_SPREAD = 4000;
+const OVER_QUOTA = 'QuotaExceeded';
+
+/** A copy that is `due` is written with the next change, or when the server has confirmed the user and the document. */
+type State = 'kept' | 'due' | 'dueWithChange' | 'abandoned';
+
+export interface SpareCopyParts {
+  readonly doc: Y.Doc;
+  readonly rows: Rows<Fields>;
+  readonly entries: Entries;
+  readonly writer: RowWriter;
+  readonly clock: Clock;
+  readonly storage: StorageWatch;
+  /** A positive integer that differs between tabs. */
+  readonly random: number;
+}
+
+const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
+
+/** Returns 'sent', 'unstored', 'unknown' or the name of the refusal. */
+async function outcomeOf(write: Promise<RoomWrite>): Promise<string> {
+  const stored = await write.catch(() => undefined);
+  if (stored === undefined) return 'unstored';
+  const outcome = await stored.settled().catch(() => undefined);
+  return outcome?.state === 'refused' ? outcome.errorName : (outcome?.state ?? 'unknown');
+}
+
+export class SpareCopy {
+  /** Resolves when the last copy is in the outbox, or has failed. */
+  stored: Promise<unknown> = Promise.resolve();
+  readonly #parts: SpareCopyParts;
+  #state: State;
+  #attempts = 0;
+  /** The state vector of the document when the storage was cleared. */
+  #needed: ReadonlyMap<number, number> | undefined;
+  /** Of the copies that this provider has written. */
+  #pieces: readonly PlacedPiece[] = [];
+  #pause: TimerHandle | undefined;
+
+  constructor(parts: SpareCopyParts) {
+    this.#parts = parts;
+    this.#state = parts.storage.lacksCopy ? 'dueWithChange' : 'kept';
+  }
+
+  get isDue(): boolean {
+    return this.#state === 'due' || this.#state === 'dueWithChange';
+  }
+
+  storageCleared(): void {
+    this.#state = 'due';
+    this.#attempts = 0;
+    this.#needed = Y.decodeStateVector(Y.encodeStateVector(this.#parts.doc));
+    this.check(false);
+  }
+
+  /** Writes a copy that is due when `mayWrite` has been true throughout a pause. */
+  check(mayWrite: boolean): void {
+    const { clock, random } = this.#parts;
+    if (mayWrite && this.#state === 'due')
+      this.#pause ??= clock.setTimeout(
+        () => this.write(),
+        PAUSE_MS_MIN + (random % PAUSE_MS_SPREAD),
+      );
+    else if (this.#pause !== undefined) {
+      clock.clearTimeout(this.#pause);
+      this.#pause = undefined;
+    }
+  }
+
+  /** Looks for the copy of another tab. Only this browser's writes are pending. */
+  noteEntries(added: readonly Entry[]): void {
+    const needed = this.#needed;
+    if (this.#state !== 'due' || needed === undefined) return;
+    for (const { pieces, update } of added) {
+      if (!pieces.some(({ key, name }) => isOfCopy(name) && this.#parts.rows.isPending(key)))
+        continue;
+      const clocks = Y.decodeStateVector(Y.encodeStateVectorFromUpdate(update));
+      if ([...needed].every(([client, clock]) => (clocks.get(client) ?? 0) >= clock)) this.#keep();
+    }
+  }
+
+  write(): void {
+    const { doc, entries, writer } = this.#parts;
+    const update = Y.encodeStateAsUpdate(doc);
+    this.#attempts++;
+    this.#keep();
+    if (update.length > COPY_BYTES_MAX) return;
+    const replaced = [...entries.complete.values()];
+    // Without a claim, providers would see the document twice and merge it.
+    const claim = writer.set(CLAIMS, { [writer.id + COPY_MARK]: '' });
+    const { pieces, writes } = writer.addCopy(update);
+    this.#pieces = [...this.#shown(this.#pieces), ...pieces];
+    this.stored = Promise.allSettled([claim, ...writes]);
+    // If the client has closed, a later merge tidies up.
+    this.#finish(claim, writes, pieces, replaced).catch(() => {});
+  }
+
+  /**
+   * Returns whether a refused write is part of a copy that can go. After refused changes it stays like them, because they
+   * depend on it.
+   */
+  dropsRefused({ key, value, errorName }: RefusedWrite, hasRefusedChanges: boolean): boolean {
+    if (!Object.keys(value ?? {}).some(isOfCopy)) return false;
+    if (key === CLAIMS) return true;
+    if (errorName === OVER_QUOTA) this.#state = 'abandoned';
+    else if (hasRefusedChanges) return false;
+    else this.#failed();
+    return true;
+  }
+
+  /** A copy that was stored offline has been sent before the provider could see that the document is deleted. */
+  withdraw(): void {
+    this.#parts.writer.removePieces(this.#shown(this.#pieces)).catch(() => {});
+  }
+
+  #shown(pieces: readonly PlacedPiece[]): PlacedPiece[] {
+    return pieces.filter(({ key, name }) => this.#parts.rows.get(key)?.value[name] !== undefined);
+  }
+
+  #keep(): void {
+    this.#state = 'kept';
+    this.#parts.storage.noteCopy();
+    this.check(false);
+  }
+
+  #failed(): void {
+    if (this.#state !== 'kept') return;
+    this.#state = this.#attempts < ATTEMPTS_MAX ? 'dueWithChange' : 'abandoned';
+    if (this.isDue) this.#parts.storage.forgetCopy();
+  }
+
+  /** Like a merge, a whole copy replaces the entries. A part of one would take up the quota for good. */
+  async #finish(
+    claim: Promise<RoomWrite>,
+    writes: readonly Promise<RoomWrite>[],
+    pieces: readonly PlacedPiece[],
+    replaced: readonly Entry[],
+  ): Promise<void> {
+    const { writer } = this.#parts;
+    const [ofClaim, ...outcomes] = await Promise.all([claim, ...writes].map(outcomeOf));
+    const isUnstored = outcomes.includes('unstored');
+    if (isUnstored) this.#failed();
+    if (outcomes.every((outcome) => outcome === 'sent'))
+      await writer.removePieces(this.#shown(replaced.flatMap((entry) => entry.pieces)));
+    else if (isUnstored || outcomes.includes(OVER_QUOTA))
+      await writer.removePieces(pieces.filter((_, at) => outcomes[at] === 'sent'));
+    if (ofClaim === 'sent') await writer.unset(CLAIMS, [writer.id + COPY_MARK]);
+  }
+}
