@@ -247,6 +247,24 @@ it.each([
   expect(JSON.stringify(await server.broker.room('note').read(notes))).not.toContain('.1"');
 });
 
+it('goes on without a merge for which the quota has no space', async () => {
+  const server = await startNoteServer({}, { roomStoredBytes: 260_000 });
+  const ada = await server.open('ada');
+  const bob = await server.open('bob');
+  const update = vi.spyOn(ada.client.room('note'), 'update');
+  const claims = (): number => update.mock.calls.filter(([, key]) => key === 'claims').length;
+  for (const length of [100_000, 30_000]) {
+    ada.text.insert(0, 'x'.repeat(length));
+    await ada.provider.flush();
+  }
+  await expect.poll(claims).toBe(2);
+  ada.text.insert(0, 'y'.repeat(15_000));
+  await ada.provider.flush();
+  await expect.poll(() => bob.text.length).toBe(145_000);
+  await expect.poll(() => ada.client.getSnapshot()).toMatchObject({ pending: 0, refused: 0 });
+  expect([claims(), ada.errors, ada.provider.getSnapshot().error]).toEqual([2, [], undefined]);
+});
+
 it('reports a damaged update and reads the others', async () => {
   const server = await startNoteServer();
   const ada = await server.open('ada');

@@ -6,7 +6,7 @@ export const HEAD = 'head';
 export const FORMAT = 'format-1.';
 /** The row in which writers ask for the turn to merge. */
 export const CLAIMS = 'claims';
-/** The names of a spare copy and of its claim contain this. */
+/** It is in the names of what only repeats other updates, as a merged state or a spare copy does, and in the claim of a copy. */
 export const COPY_MARK = '.+';
 
 /** The server writes and sends a whole row for each change, so short updates share a row only up to this size. */

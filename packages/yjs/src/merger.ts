@@ -6,8 +6,9 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import type { Rows } from '@odradek/rooms';
 import * as Y from 'yjs';
 import type { Entries } from './entries.ts';
+import type { DocumentError } from './errors.ts';
 import { CLAIMS } from './format.ts';
-import { accepted, type RowWriter } from './row-writer.ts';
+import { OVER_QUOTA, accepted, type RowWriter } from './row-writer.ts';
 import type { Fields } from './topic.ts';
 
 const REST_BYTES_MIN = 4096;
@@ -30,6 +31,8 @@ export class Merger {
   /** The claim that is first in line, and when it was first seen there. */
   #first = { name: '', sinceMs: 0 };
   #timer: TimerHandle | undefined;
+  /** It grows after a merge for which a quota had no space. */
+  #restBytesMin = REST_BYTES_MIN;
 
   constructor(parts: MergerParts) {
     this.#parts = parts;
@@ -56,7 +59,7 @@ export class Merger {
 
   #isDue(): boolean {
     const { largest, rest } = this.#parts.entries.weigh();
-    return rest > Math.max(REST_BYTES_MIN, largest * REST_SHARE_MAX);
+    return rest > Math.max(this.#restBytesMin, largest * REST_SHARE_MAX);
   }
 
   #isOthersTurn(): boolean {
@@ -86,8 +89,17 @@ export class Merger {
   async #merge(): Promise<void> {
     const { entries, writer } = this.#parts;
     const replaced = [...entries.complete.values()];
-    await accepted(await writer.add(Y.encodeStateAsUpdate(entries.toDoc())));
-    await writer.remove(replaced);
+    const { rest } = entries.weigh();
+    const { pieces, writes } = writer.addCopy(Y.encodeStateAsUpdate(entries.toDoc()));
+    const results = await Promise.allSettled(writes.map(async (write) => accepted([await write])));
+    const failure = results.find((result) => result.status === 'rejected');
+    if (failure === undefined) {
+      this.#restBytesMin = REST_BYTES_MIN;
+      await writer.remove(replaced);
+    } else if ((failure.reason as DocumentError).errorName === OVER_QUOTA) {
+      this.#restBytesMin = 2 * rest;
+      await writer.removePieces(pieces.filter((_, at) => results[at]!.status === 'fulfilled'));
+    } else throw failure.reason;
   }
 
   #run(last: ReturnType<RowWriter['set']>, next: 'claiming' | 'idle'): void {

@@ -22,6 +22,8 @@ interface DraftingRoom {
   draft(topic: YjsTopic, key: string, fields: Fields): (() => void) | undefined;
 }
 
+export const OVER_QUOTA = 'QuotaExceeded';
+
 /** Rejects with `DocumentError` if the server refuses one of the writes. */
 export async function accepted(writes: readonly RoomWrite[]): Promise<void> {
   for (const outcome of await Promise.all(writes.map((write) => write.settled())))

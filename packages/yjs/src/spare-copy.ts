@@ -8,7 +8,7 @@ import type { RefusedWrite, RoomWrite, Rows } from '@odradek/rooms';
 import * as Y from 'yjs';
 import type { Entries, Entry, PlacedPiece } from './entries.ts';
 import { CLAIMS, COPY_MARK } from './format.ts';
-import type { RowWriter } from './row-writer.ts';
+import { OVER_QUOTA, type RowWriter } from './row-writer.ts';
 import type { StorageWatch } from './storage-watch.ts';
 import type { Fields } from './topic.ts';
 
@@ -18,7 +18,6 @@ const ATTEMPTS_MAX = 3;
 /** In this time the rows tell of a deletion. Tabs wait for different times, so that one copy serves them all. */
 const PAUSE_MS_MIN = 1000;
 const PAUSE_MS_SPREAD = 4000;
-const OVER_QUOTA = 'QuotaExceeded';
 
 /** A copy that is `due` is written with the next change, or when the server has confirmed the user and the document. */
 type State = 'kept' | 'due' | 'dueWithChange' | 'abandoned';
@@ -115,7 +114,7 @@ export class SpareCopy {
   }
 
   /**
-   * Returns whether a refused write is part of a copy that can go. After refused changes it stays like them, because they
+   * Returns whether a refused write is part of a copy or of a merge, and can go. After refused changes it stays like them, because they
    * depend on it.
    */
   dropsRefused({ key, value, errorName }: RefusedWrite, hasRefusedChanges: boolean): boolean {
