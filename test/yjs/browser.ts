@@ -12,6 +12,7 @@ import { onTestFinished } from 'vitest';
 import type * as Y from 'yjs';
 import { createNodeClock, createNodeRandom } from '../../packages/node/src/host.ts';
 import { dialerInNode } from '../../packages/node/src/room-client.ts';
+import { readHead } from '../../packages/rooms/src/client/storage/format.ts';
 import { until } from '../support/until.ts';
 import { notes, type NoteServer } from './notes.ts';
 
@@ -37,6 +38,7 @@ export interface Browser {
   open(): Promise<Tab>;
   /** Goes online, and lets the outbox be sent. No document is open, so none can write what the room lacks. */
   sendOutbox(): Promise<void>;
+  pendingCount(): Promise<number>;
 }
 
 export async function startBrowser(server: NoteServer, user: string): Promise<Browser> {
@@ -45,7 +47,8 @@ export async function startBrowser(server: NoteServer, user: string): Promise<Br
   const dialSite = await dialerInNode(site.url, { headers: { cookie: user } });
   const random = createNodeRandom();
   let disk = new MemoryStorage();
-  const browser: Browser = { isOffline: false, open, sendOutbox };
+  const pendingCount = () => disk.transact('read', async (it) => (await readHead(it))!.pending);
+  const browser: Browser = { isOffline: false, open, sendOutbox, pendingCount };
   const dial = () => (browser.isOffline ? Promise.reject(new Error('offline')) : dialSite());
 
   async function sendOutbox(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Tests a document whose earlier changes are lost both in a restore and with a browser's storage. */
 import { RoomError } from '@odradek/rooms';
 import { RoomProvider } from '@odradek/yjs';
+import type { FrontRoom } from '@odradek/rooms/client';
 import { describe, expect, it, vi } from 'vitest';
 import * as Y from 'yjs';
 import { startBrowser, type Browser, type Tab } from './browser.ts';
@@ -39,14 +40,12 @@ const sent = ({ front }: Tab): Promise<void> =>
 
 /** Returns a function that counts the copies which the tab has begun to write. With `failure` none is stored. */
 function watchCopies({ front }: Tab, failure?: Error): () => number {
-  const room = front.room('note');
-  const update = room.update.bind(room);
+  const room = front.room('note') as FrontRoom;
+  const repeat = room.repeat.bind(room);
   const ids = new Set<string>();
-  vi.spyOn(room, 'update').mockImplementation((topic, key, fields) => {
-    const [name, text] = Object.entries(fields as object)[0]!;
-    if (!name.includes('+') || !text) return update(topic, key, fields);
-    ids.add(name.split(':')[0]!);
-    return failure ? Promise.reject(failure) : update(topic, key, fields);
+  vi.spyOn(room, 'repeat').mockImplementation((topic, key, fields, sinceMs) => {
+    ids.add(Object.keys(fields as object)[0]!.split(':')[0]!);
+    return failure ? Promise.reject(failure) : repeat(topic, key, fields, sinceMs);
   });
   return () => ids.size;
 }
@@ -102,6 +101,32 @@ describe('after the storage was cleared', () => {
     await sent(tab);
     expect((await server.open('bob')).text.toString()).toBe('');
   });
+
+  it.each(['without a document', 'in a new tab'])(
+    'a deleted document does not return if the copy of an ended tab is sent %s',
+    async (how) => {
+      const { server, browser, tab } = await startWithText();
+      browser.isOffline = true;
+      await tab.clearStorage();
+      await tab.type(' later');
+      await tab.kill();
+      await server.broker.room('note').delete();
+      if (how === 'in a new tab') {
+        const next = await browser.open();
+        expect(next.text.toString()).toBe('saved lost later');
+        browser.isOffline = false;
+        next.front.resume();
+        await sent(next);
+        await expect.poll(() => next.provider.getSnapshot().error?.message).toContain('Deleted');
+        await pause(next);
+        await sent(next);
+      } else {
+        await browser.sendOutbox();
+        await expect.poll(() => browser.pendingCount()).toBe(0);
+      }
+      expect((await server.open('bob')).text.toString()).toBe('');
+    },
+  );
 
   it('text that another provider has discarded does not return', async () => {
     const { server, tab } = await startWithText();
@@ -266,7 +291,7 @@ describe('after the storage was cleared', () => {
     await tab.clearStorage();
     await tab.type(' later');
     await sent(tab);
-    vi.mocked(tab.front.room('note').update).mockRestore();
+    vi.mocked((tab.front.room('note') as FrontRoom).repeat).mockRestore();
     await tab.type(' again');
     await tab.kill();
     await restore();

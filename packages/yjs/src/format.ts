@@ -8,6 +8,8 @@ export const FORMAT = 'format-1.';
 export const CLAIMS = 'claims';
 /** It is in the names of what only repeats other updates, as a merged state or a spare copy does, and in the claim of a copy. */
 export const COPY_MARK = '.+';
+/** In the name of a spare copy, it comes before an offset at which the room had the document. */
+export const OFFSET_MARK = '@';
 
 /** The server writes and sends a whole row for each change, so short updates share a row only up to this size. */
 export const ROW_BYTES = 512;

@@ -19,6 +19,9 @@ import type { Fields, YjsTopic } from './topic.ts';
 /** A merge removes entries in many writes. One comparison follows them all. */
 const COMPARE_AFTER_MS = 1000;
 
+const deletion = (): DocumentError =>
+  new DocumentError('Deleted', 'the document was deleted on the server');
+
 interface Host {
   readonly clock: Clock;
   report(error: unknown): void;
@@ -108,7 +111,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#presence = new RoomAwareness(doc, room.presence, `yjs:${topic.name}`);
     this.awareness = this.#presence.awareness;
     this.#gaps = new GapWatch(doc, this.#host.clock, () => {
-      const reason = `the document ${topic.name} of the room ${room.name} cannot show some changes, because earlier ones are missing: a restore has lost them, or the server has refused them`;
+      const reason = `the document ${topic.name} of the room ${room.name} cannot show some changes, because earlier ones are missing: a restore has lost them, or the server has refused or deleted them`;
       this.#host.report(new DocumentError('UpdatesMissing', reason));
     });
     const onUpdate = doc.on('update', (update, origin, _, { local }) =>
@@ -240,15 +243,16 @@ export class RoomProvider implements Store<DocumentSnapshot> {
       this.#isDoubted ||= this.doc.store.clients.size > 0;
       return this.#changed();
     }
-    const problem = this.#problemOfHead();
+    const all = this.#isBehind ? this.#rows.getSnapshot().rows.keys() : [];
+    const changed = new Set([...keys, ...all]);
+    this.#copy.noteRows(changed);
+    const problem = this.#copy.isOfDeleted ? deletion() : this.#problemOfHead();
     if (problem !== undefined) {
       this.#sender.dropHeld();
       if (problem.errorName === 'Deleted') this.#copy.withdraw();
       return this.#end(problem);
     }
     const changes: Changes = { added: [], problems: [], hasRemoved: false };
-    const all = this.#isBehind ? this.#rows.getSnapshot().rows.keys() : [];
-    const changed = new Set([...keys, ...all]);
     for (const key of changed)
       if (key !== HEAD && key !== CLAIMS)
         this.#entries.setRow(key, this.#rows.get(key)?.value, changes);
@@ -280,8 +284,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const known = this.#head;
     // A head is also missing after a restore, or in a copy that begins anew.
     if (known && !known.names.some((name) => names.includes(name)))
-      if (this.#rows.deletedAt() > known.offset)
-        return new DocumentError('Deleted', 'the document was deleted on the server');
+      if (this.#rows.deletedAt() > known.offset) return deletion();
     if (row !== undefined && !this.#rows.isPending(HEAD))
       this.#head = { names, offset: row.offset };
     return undefined;

@@ -2,7 +2,16 @@
 import type { Room, RoomWrite, Rows } from '@odradek/rooms';
 import type { Entry, PlacedPiece } from './entries.ts';
 import { DocumentError } from './errors.ts';
-import { COPY_MARK, FORMAT, HEAD, ROW_BYTES, bytesOf, piecesOf, type Piece } from './format.ts';
+import {
+  COPY_MARK,
+  FORMAT,
+  HEAD,
+  OFFSET_MARK,
+  ROW_BYTES,
+  bytesOf,
+  piecesOf,
+  type Piece,
+} from './format.ts';
 import type { Fields, YjsTopic } from './topic.ts';
 
 /** Writers begin at different rows, so that they seldom fill the same one. */
@@ -16,10 +25,20 @@ interface Filling {
   bytes: number;
 }
 
-/** What the client of rooms offers for drafts: updates of a row that are written only if the page ends first. */
-interface DraftingRoom {
-  /** Returns the function that drops the draft, or undefined if the client keeps no drafts. */
+/** What the client of rooms offers beyond its API. */
+interface InternalRoom {
+  /**
+   * A draft is an update of a row that is written only if the page ends first. Returns the function that drops it, or
+   * undefined if the client keeps no drafts.
+   */
   draft(topic: YjsTopic, key: string, fields: Fields): (() => void) | undefined;
+  /** An update that the server drops if the room has been deleted since that time. */
+  repeat(topic: YjsTopic, key: string, fields: Fields, sinceMs: number): Promise<RoomWrite>;
+}
+
+export interface StoredRow {
+  readonly offset: number;
+  readonly timestampMs: number;
 }
 
 export const OVER_QUOTA = 'QuotaExceeded';
@@ -62,11 +81,15 @@ export class RowWriter {
     return Promise.all(writes);
   }
 
-  /** Returns at once, with one write for each piece. */
-  addCopy(update: Uint8Array): { pieces: PlacedPiece[]; writes: Promise<RoomWrite>[] } {
-    const id = this.id + COPY_MARK + (this.#sequence++).toString(36);
+  /** Returns at once, with one write for each piece. The server drops them if the room was deleted after the record `since`. */
+  addCopy(
+    update: Uint8Array,
+    since?: StoredRow,
+  ): { pieces: PlacedPiece[]; writes: Promise<RoomWrite>[] } {
+    const suffix = since === undefined ? '' : OFFSET_MARK + since.offset;
+    const id = this.id + COPY_MARK + (this.#sequence++).toString(36) + suffix;
     const pieces = piecesOf(id, update).map((piece) => this.#placed(piece));
-    return { pieces, writes: pieces.map((piece) => this.#write(piece)) };
+    return { pieces, writes: pieces.map((piece) => this.#write(piece, since?.timestampMs)) };
   }
 
   /** Has the update written if the page ends before `dropDrafts`, even if no code of the page runs any more. */
@@ -76,7 +99,7 @@ export class RowWriter {
     for (const piece of piecesOf(`${this.id}.-${(this.#draftSequence++).toString(36)}`, update)) {
       const key = this.#place(piece, filling, rows);
       rows.add(key);
-      const room = this.#room as Room & DraftingRoom;
+      const room = this.#room as Room & InternalRoom;
       const drop = room.draft(this.#topic, key, { [piece.name]: piece.text });
       if (drop !== undefined) drops.push(drop);
     }
@@ -119,8 +142,14 @@ export class RowWriter {
     return { ...piece, key };
   }
 
-  #write({ key, name, text }: PlacedPiece): Promise<RoomWrite> {
-    return this.set(key, { [name]: text }).finally(() => this.#taken.delete(key));
+  #write({ key, name, text }: PlacedPiece, sinceMs?: number): Promise<RoomWrite> {
+    const fields = { [name]: text };
+    const room = this.#room as Room & InternalRoom;
+    const write =
+      sinceMs === undefined
+        ? this.set(key, fields)
+        : room.repeat(this.#topic, key, fields, sinceMs);
+    return write.finally(() => this.#taken.delete(key));
   }
 
   /** Returns the key of the row for the piece, and counts the piece in `filling`. */

@@ -7,8 +7,8 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import type { RefusedWrite, RoomWrite, Rows } from '@odradek/rooms';
 import * as Y from 'yjs';
 import type { Entries, Entry, PlacedPiece } from './entries.ts';
-import { CLAIMS, COPY_MARK } from './format.ts';
-import { OVER_QUOTA, type RowWriter } from './row-writer.ts';
+import { CLAIMS, COPY_MARK, OFFSET_MARK } from './format.ts';
+import { OVER_QUOTA, type RowWriter, type StoredRow } from './row-writer.ts';
 import type { StorageWatch } from './storage-watch.ts';
 import type { Fields } from './topic.ts';
 
@@ -35,6 +35,11 @@ export interface SpareCopyParts {
 
 const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
 
+function offsetOfCopy(name: string): number {
+  const [, suffix] = name.split(OFFSET_MARK);
+  return suffix === undefined ? Infinity : Number.parseInt(suffix, 10);
+}
+
 /** Returns 'sent', 'unstored', 'unknown' or the name of the refusal. */
 async function outcomeOf(write: Promise<RoomWrite>): Promise<string> {
   const stored = await write.catch(() => undefined);
@@ -54,6 +59,10 @@ export class SpareCopy {
   /** Of the copies that this provider has written. */
   #pieces: readonly PlacedPiece[] = [];
   #pause: TimerHandle | undefined;
+  /** The latest row of the document that the server is known to have had. */
+  #lastStored: StoredRow | undefined;
+  /** The offset in the name of the first pending copy that has reached the document. */
+  #copiedAt = Infinity;
 
   constructor(parts: SpareCopyParts) {
     this.#parts = parts;
@@ -62,6 +71,11 @@ export class SpareCopy {
 
   get isDue(): boolean {
     return this.#state === 'due' || this.#state === 'dueWithChange';
+  }
+
+  /** Whether the rows have shown a pending copy of a document that the server has deleted since. */
+  get isOfDeleted(): boolean {
+    return this.#parts.rows.deletedAt() > this.#copiedAt;
   }
 
   storageCleared(): void {
@@ -82,6 +96,20 @@ export class SpareCopy {
     else if (this.#pause !== undefined) {
       clock.clearTimeout(this.#pause);
       this.#pause = undefined;
+    }
+  }
+
+  /** Takes the keys of the rows that have changed. */
+  noteRows(keys: Iterable<string>): void {
+    const { rows } = this.#parts;
+    for (const key of keys) {
+      const row = rows.get(key);
+      if (row === undefined) continue;
+      if (rows.isPending(key)) {
+        const offsets = Object.keys(row.value).map(offsetOfCopy);
+        this.#copiedAt = Math.min(this.#copiedAt, ...offsets);
+      } else if (row.timestampMs >= (this.#lastStored?.timestampMs ?? 0))
+        this.#lastStored = { offset: row.offset, timestampMs: row.timestampMs };
     }
   }
 
@@ -106,7 +134,7 @@ export class SpareCopy {
     const replaced = [...entries.complete.values()];
     // Without a claim, providers would see the document twice and merge it.
     const claim = writer.set(CLAIMS, { [writer.id + COPY_MARK]: '' });
-    const { pieces, writes } = writer.addCopy(update);
+    const { pieces, writes } = writer.addCopy(update, this.#lastStored);
     this.#pieces = [...this.#shown(this.#pieces), ...pieces];
     this.stored = Promise.allSettled([claim, ...writes]);
     // If the client has closed, a later merge tidies up.
@@ -126,7 +154,7 @@ export class SpareCopy {
     return true;
   }
 
-  /** A copy that was stored offline has been sent before the provider could see that the document is deleted. */
+  /** A server of release 0.3.0 accepts a copy that was stored offline, even if the document has been deleted meanwhile. */
   withdraw(): void {
     this.#parts.writer.removePieces(this.#shown(this.#pieces)).catch(() => {});
   }

@@ -1,4 +1,7 @@
-/** What a tab had shown of a topic with a view when its user made a write. It travels as JSON in the write's `origin`. Without a view, a call has only `[boundMs, offset]` there, or the `[boundMs]` of another room or topic. */
+/**
+ * What a tab had shown of a topic with a view when its user made a write. It travels as JSON in the write's `origin`. Without a view, a call has only `[boundMs, offset]` there, or the `[boundMs]` of another room or topic.
+ * An update of a set has `[boundMs]` if it repeats what the room had at that time.
+ */
 
 /** A row that the tab had. The offset is -1 if it had it only from a pending write. */
 export type SeenRow = readonly [

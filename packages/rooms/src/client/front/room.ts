@@ -121,6 +121,17 @@ export class FrontRoom implements api.Room {
     return this.#write(topic, encodePatch(topic, key, fields));
   }
 
+  /** @internal An `update` of a set, which the server drops if the room has been deleted since that time of its clock. */
+  async repeat(
+    topic: AnyTopic,
+    key: string,
+    fields: unknown,
+    sinceMs: number,
+  ): Promise<api.RoomWrite> {
+    const dated = { ...encodePatch(topic, key, fields), origin: `[${sinceMs}]` };
+    return this.#write(topic, dated);
+  }
+
   /** @internal Keeps an `update` as a draft (`Publisher.draft`). */
   draft(topic: AnyTopic, key: string, fields: unknown): (() => void) | undefined {
     return this.front.publisher.draft(() => {

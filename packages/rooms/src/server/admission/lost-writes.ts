@@ -78,6 +78,14 @@ export async function decideResent(it: Resent): Promise<Verdict> {
   }
 }
 
+/** An update of a set may repeat what the room had at some time, to keep it for a restore. That must not undo a deletion. */
+export async function decideRepetition(it: Resent, sinceMs: number): Promise<Verdict> {
+  const { sender, write } = it;
+  const isDeleted =
+    sinceMs <= ((await deletedMs(sender.services.logs, write, sender.author)) ?? -1);
+  return isDeleted ? NO_RECORD : it.authorize();
+}
+
 async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
   const { sender, partition, write } = it;
   const { origin } = write;

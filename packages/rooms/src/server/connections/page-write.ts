@@ -10,7 +10,8 @@ import { authorizeChange, type ChangeSender } from '../admission/authorize-chang
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
-import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import { claimOfResent, decideRepetition, decideResent } from '../admission/lost-writes.ts';
+import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { UNDONE } from '../admission/mutations/undone-calls.ts';
 import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
@@ -229,12 +230,21 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.#checkRate();
     this.#wasAsked = true;
     this.#endReservation?.();
-    if (this.acceptedMs === undefined && this.claim === undefined) return this.#authorize(row);
+    const isResent = this.acceptedMs !== undefined || this.claim !== undefined;
+    const repeatedMs = this.#repeatedMs();
+    if (!isResent && repeatedMs === undefined) return this.#authorize(row);
     const authorize = (): MaybePromise<Accepted | CallVerdict> => (
       this.#checkRate(),
       this.#authorize(row)
     );
-    return decideResent({ sender: this, partition: this.#partition, write: this, row, authorize });
+    const resent = { sender: this, partition: this.#partition, write: this, row, authorize };
+    return isResent ? decideResent(resent) : decideRepetition(resent, repeatedMs!);
+  }
+
+  #repeatedMs(): number | undefined {
+    if (this.origin === undefined || !this.#plan.table?.hasSets) return undefined;
+    const { boundMs, offset } = shownBy(this);
+    return offset === undefined ? boundMs : undefined;
   }
 
   onLeftOut(fields: readonly string[]): void {
