@@ -2,6 +2,7 @@
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import { claimStorage, linkDirectly, observerOf, type StorageKey } from '@odradek/rooms/client';
 import type { SessionOptions } from '@odradek/rooms/client';
+import { RoomProvider, yjsTopic } from '@odradek/yjs';
 import { expect, it, onTestFinished } from 'vitest';
 import { findFolderServer } from '../../packages/cli/src/commands/room/folder-server.ts';
 import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
@@ -14,7 +15,16 @@ import * as product from '../../packages/rooms/src/entry.ts';
 import { offline, open } from '../rooms/devices/stage.ts';
 import { siteOf } from '../rooms/hosting/team-site.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { ADDRESS, ROWS, appOf, linksOf, ordersOf, shelfOf, staffOf } from './client-data/app.ts';
+import {
+  ADDRESS,
+  ROWS,
+  appOf,
+  linksOf,
+  ordersOf,
+  shelfOf,
+  staffOf,
+  writingOf,
+} from './client-data/app.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
@@ -128,6 +138,22 @@ it('a storage knows the claims of its token', async () => {
   }
   expect(await claim('shop')).toBeUndefined();
   expect(await claim('blog')).toContain('is not known to be the same');
+});
+
+it.each([
+  ['is kept', 'saved later'],
+  ['was deleted', ''],
+])('a spare copy of a Yjs document is sent to a room that %s', async (_, text) => {
+  const { app, texts } = writingOf(product, yjsTopic);
+  const { data, connect, shop } = await start('spare-copy-ba26efea', app);
+  expect(data.tables).toMatch(/"origin":"\[\d+]"/);
+  if (text === '') await shop.delete();
+  await (await connect(await storageWith(data.tables))).front.flush();
+  const { front } = await connect(new MemoryStorage());
+  const provider = new RoomProvider(front.room('shop'), texts);
+  await provider.ready();
+  expect(provider.doc.getText().toString()).toBe(text);
+  await provider.destroy();
 });
 
 // The maker `made-at` has written both.

@@ -1,6 +1,7 @@
 /** The app of make.mjs and of client-data.test.ts. Each passes its own version of the product. */
 import { z } from 'zod';
 import type * as Rooms from '../../../packages/rooms/src/entry.ts';
+import type * as Yjs from '@odradek/yjs';
 
 export const ROWS = 600;
 /** What the stored clients take for the address of their server. */
@@ -69,6 +70,17 @@ export function linksOf({ defineApp, topic }: typeof Rooms) {
     rooms: { shop: { read: () => true } },
   });
   return { app, links, urlOf: (end: string): string => 'x'.repeat(300) + end };
+}
+
+/** For the commits that store a spare copy of a Yjs document. */
+export function writingOf({ defineApp }: typeof Rooms, yjsTopic: typeof Yjs.yjsTopic) {
+  const texts = yjsTopic('texts', { partitions: 1 });
+  const app = defineApp({
+    topics: { texts },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: { shop: { read: () => true, write: { texts: () => true } } },
+  });
+  return { app, texts };
 }
 
 export const appOf = ({ defineApp, topic }: typeof Rooms): Rooms.App =>

@@ -220,6 +220,39 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** The storage was cleared under a Yjs document, which has then got an edit offline. */
+  async 'spare-copy'(stage) {
+    const { RoomFront, RoomProvider, RoomSession, MemoryStorage, linkDirectly } = stage.product;
+    const { texts } = stage.product.writingOf(stage.product.rooms, stage.product.yjsTopic);
+    // This client only provides the storage that is recorded.
+    const cleared = await startClient(stage);
+    await Promise.all([cleared.front.close(), cleared.session.close()]);
+    await cleared.options.storage.transact('strict', async (it) => {
+      for (const [table] of stage.product.decodeValue(cleared.dumps.at(-1))) it.clear(table);
+    });
+    let disk = new MemoryStorage();
+    const storage = { transact: (mode, work) => disk.transact(mode, work) };
+    const options = { ...cleared.options, storage };
+    const errors = [];
+    const front = new RoomFront({ ...options, onError: (it) => errors.push(it.errorName) });
+    const online = await RoomSession.open(options);
+    const unlink = linkDirectly(front, online);
+    const provider = new RoomProvider(front.room('shop'), texts);
+    provider.doc.getText().insert(0, 'saved');
+    await provider.flush();
+    unlink();
+    await online.close();
+    disk = cleared.options.storage;
+    const dial = () => Promise.reject(new Error('offline'));
+    const offline = await RoomSession.open({ ...options, dial });
+    linkDirectly(front, offline);
+    await until(() => errors.includes('StorageCleared'));
+    provider.doc.getText().insert(5, ' later');
+    await provider.destroy();
+    await Promise.all([front.close(), offline.close()]);
+    return { tables: cleared.dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -248,7 +281,7 @@ async function make(kind, writeProgram) {
   const product = await import(
     await writeProgram(`
       export * from ${here('app.ts')};
-      export { encodeValue } from ${here('../../../packages/rooms/src/adapters/encoding.ts')};
+      export { decodeValue, encodeValue } from ${here('../../../packages/rooms/src/adapters/encoding.ts')};
       export * from '@odradek/rooms/client';
       export { createNodeClock, createNodeRandom } from './packages/node/src/host.ts';
       export { openRooms } from './packages/node/src/entries/app.ts';
@@ -256,6 +289,7 @@ async function make(kind, writeProgram) {
       export * as rooms from './packages/rooms/src/entry.ts';
       export { dialerOfRooms } from './packages/web/src/rooms/page-host.ts';
       ${kind === 'file-storage' ? "export { fileStorage } from './packages/node/src/entries/storage.ts';" : ''}
+      ${kind === 'spare-copy' ? "export { RoomProvider, yjsTopic } from '@odradek/yjs';" : ''}
     `)
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
@@ -263,6 +297,7 @@ async function make(kind, writeProgram) {
     answers: product.shelfOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
+    'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),
     'unsent-defaults': product.ordersOf,
   }[kind];
   const app = describe?.(product.rooms).app ?? product.appOf(product.rooms);
