@@ -49,6 +49,7 @@ const timesFile = process.env['TEST_TIMES'];
 const IN_ALL_BROWSERS = [
   'packages/storage/src/indexeddb/contract.test.ts',
   'packages/web/src/bus/reopened-bus.test.ts',
+  'test/browser/ended-workers.test.ts',
 ];
 /** OPFS does not work in WebKitGTK, and only Chromium has a command that clears it. */
 const NOT_IN = {

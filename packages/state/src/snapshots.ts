@@ -5,7 +5,7 @@
  */
 import { openDB } from 'idb';
 import type { Topic } from '@odradek/client';
-import type { DBSchema, IDBPDatabase } from 'idb';
+import type { DBSchema, IDBPDatabase, IDBPTransaction } from 'idb';
 import type { StateBus } from './state-bus.ts';
 import type { TopicPosition } from './topic-follower.ts';
 
@@ -16,6 +16,9 @@ const MAX_AGE_MS = 30 * 24 * 60 * 60 * 1000;
 
 /** If the site's data is cleared during a transaction, Chromium may never answer. */
 const ANSWER_MS = 20_000;
+
+/** In a worker: the end of the last transaction. */
+let lastEnd: Promise<void> | undefined;
 
 export interface SnapshotInfo {
   readonly position: TopicPosition;
@@ -40,6 +43,7 @@ interface Schema extends DBSchema {
  */
 export class Snapshots {
   readonly #db: Promise<IDBPDatabase<Schema>>;
+  #lastBegun: Promise<unknown> | undefined;
 
   /** Undefined for a bus that stores nothing in the browser. */
   static of({ name, storageName = name }: StateBus): Snapshots | undefined {
@@ -65,7 +69,7 @@ export class Snapshots {
    */
   async load(id: string): Promise<Snapshot | undefined> {
     try {
-      const transaction = (await inTime(this.#db)).transaction(['info', 'parts']);
+      const transaction = await this.#begin('readonly');
       const [info, parts] = await inTime(
         Promise.all([
           transaction.objectStore('info').get(id),
@@ -90,7 +94,7 @@ export class Snapshots {
     since: TopicPosition | undefined,
     isReplacement = false,
   ): Promise<boolean> {
-    const transaction = (await inTime(this.#db)).transaction(['info', 'parts'], 'readwrite');
+    const transaction = await this.#begin('readwrite');
     const stores = {
       info: transaction.objectStore('info'),
       parts: transaction.objectStore('parts'),
@@ -117,7 +121,24 @@ export class Snapshots {
   }
 
   async close(): Promise<void> {
+    await this.#lastBegun?.catch(() => {});
     await inTime(this.#db.then((db) => db.close())).catch(() => {});
+  }
+
+  /** A worker has one transaction at a time. If it ended with two, WebKit could lock the database for good. */
+  async #begin<Mode extends IDBTransactionMode>(
+    mode: Mode,
+  ): Promise<IDBPTransaction<Schema, ('info' | 'parts')[], Mode>> {
+    const opened = inTime(this.#db);
+    const begun = Promise.all([opened, lastEnd]).then(([db]) =>
+      db.transaction(['info', 'parts'], mode),
+    );
+    if (!('document' in globalThis))
+      lastEnd = Promise.allSettled([lastEnd, begun.then(({ done }) => inTime(done))]).then(
+        () => {},
+      );
+    this.#lastBegun = begun;
+    return begun;
   }
 }
 

@@ -14,6 +14,7 @@ import {
   type Schema,
   type WriteTransaction,
 } from './schema.ts';
+import { beginInTurn, isWebKitWorker } from './turns.ts';
 
 export type Durability = 'strict' | 'relaxed';
 
@@ -45,6 +46,7 @@ export class Database {
   readonly #reads = new Set<Promise<void>>();
   /** The functions that reject the calls which wait for the browser. */
   readonly #waiting = new Set<(reason: unknown) => void>();
+  readonly #isWebKitWorker = isWebKitWorker();
   #owner = 0;
   #durability: Durability = 'relaxed';
   #end: VolumeError | undefined;
@@ -104,13 +106,15 @@ export class Database {
   async read<T>(work: (transaction: ReadTransaction) => Promise<T>): Promise<T> {
     if (this.#end !== undefined) throw this.#end;
     try {
-      const transaction = this.#db.transaction(stores, 'readonly');
+      const begun = Promise.resolve(
+        beginInTurn(this.#db.name, () => this.#db.transaction(stores, 'readonly')),
+      );
       // The error of `done` is not needed: if the transaction fails, a request that `work` awaits fails, too.
-      const done = this.#answerTo(transaction.done);
+      const done = this.#answerTo(begun.then((transaction) => transaction.done));
       const forget = (): void => void this.#reads.delete(done);
       this.#reads.add(done);
       done.then(forget, forget);
-      return await this.#answerTo(work(transaction));
+      return await this.#answerTo(begun.then(work));
     } catch (error) {
       throw await this.#explain(error);
     }
@@ -200,14 +204,16 @@ export class Database {
     work: (transaction: WriteTransaction) => Promise<T> | T,
   ): Promise<T> {
     const { durability } = this.#options;
-    const transaction = this.#db.transaction(scope, 'readwrite', { durability });
+    const transaction = await beginInTurn(this.#db.name, () =>
+      this.#db.transaction(scope, 'readwrite', { durability }),
+    );
     // `done` is awaited below. Without a handler, an earlier failure would be an unhandled rejection.
     transaction.done.catch(() => {});
     let result: T;
     try {
       result = await work(transaction);
       // Without this call, the browser commits only when it notices that no more requests follow.
-      transaction.commit();
+      if (!this.#isWebKitWorker) transaction.commit();
     } catch (error) {
       try {
         transaction.abort();

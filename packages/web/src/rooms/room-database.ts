@@ -1,6 +1,7 @@
 /** Keeps the outbox and the copies of one user's rooms in IndexedDB. All tables share one object store. */
 import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import type { RoomStorage, StorageTransaction, TransactionMode } from '@odradek/rooms/client';
+import { beginInTurn } from '@odradek/storage/indexeddb-turns';
 import { deleteDB, openDB, unwrap } from 'idb';
 import type { IDBPDatabase, IDBPTransaction } from 'idb';
 import { within } from '../timing.ts';
@@ -82,7 +83,7 @@ export class RoomDatabase implements RoomStorage {
     mode: TransactionMode,
     work: (transaction: StorageTransaction) => Promise<T>,
   ): Promise<T> {
-    const transaction = await this.#begin(mode);
+    const transaction = await beginInTurn(this.#name, () => this.#begin(mode));
     const store = transaction.objectStore(STORE);
     // Writes need no promise each: one that fails aborts the transaction, which then has the error.
     const plainStore = unwrap(store);

@@ -2,6 +2,7 @@
  * Stores the registers of an origin's buses (register.ts) in IndexedDB. A transaction makes each decision atomic for all
  * tabs. No connection stays open, because that of a frozen tab could not be closed.
  */
+import { beginInTurn } from '@odradek/storage/indexeddb-turns';
 import { openDB } from 'idb';
 import type { IDBPDatabase, IDBPObjectStore } from 'idb';
 import { within } from '../timing.ts';
@@ -114,8 +115,9 @@ function transact<Mode extends IDBTransactionMode, T>(
   work: (store: Store<Mode>) => Promise<T>,
 ): Promise<T> {
   const run = async (): Promise<T> => {
-    const database = await connect();
-    const transaction = database.transaction(STORE, mode, { durability: 'strict' });
+    const transaction = await beginInTurn(DATABASE, async () =>
+      (await connect()).transaction(STORE, mode, { durability: 'strict' }),
+    );
     const working = work(transaction.store);
     const ended = Promise.all([transaction.done, working]).then(() => working);
     // A read has nothing to commit, and the news of its end would take another round trip.
