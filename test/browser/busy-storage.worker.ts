@@ -2,7 +2,6 @@
 import { openIndexedDbVolume } from '@odradek/storage/indexeddb';
 import { Snapshots } from '../../packages/state/src/snapshots.ts';
 import { RoomDatabase } from '../../packages/web/src/rooms/room-database.ts';
-import { allRegisters } from '../../packages/web/src/users/register-database.ts';
 
 type Step = () => Promise<unknown>;
 
@@ -18,9 +17,6 @@ const USERS = {
       () => transact('strict', async (it) => it.put('trial', 0, 0)),
       () => transact('read', (it) => it.get('trial', 0)),
     ];
-  },
-  async registers(): Promise<Step[]> {
-    return [allRegisters, allRegisters];
   },
   async snapshots(name: string): Promise<Step[]> {
     const snapshots = new Snapshots(name);

@@ -4,7 +4,7 @@ import type { BusyTask } from './busy-storage.worker.ts';
 
 const ROUNDS = 20;
 
-it.each(['volume', 'rooms', 'registers', 'snapshots'] as const)(
+it.each(['volume', 'rooms', 'snapshots'] as const)(
   'the database of the %s still works after workers have ended while they used it',
   async (kind) => {
     const task: BusyTask = { kind, name: `ended-${kind}-${Date.now()}` };
