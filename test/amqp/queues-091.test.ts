@@ -131,6 +131,27 @@ describe('a queue', () => {
     await expect.poll(() => textsOf(messages)).toEqual(['reborn']);
   });
 
+  it.each(['ack', 'reject', 'requeue'])(
+    'is not affected by the %s of a message from a deleted queue with its name',
+    async (how) => {
+      const name = `replaced-${how}`;
+      const late = await withQueue(name);
+      await send(late, name, ['old']);
+      const old = (await late.get(name)) as GetMessage;
+      await late.deleteQueue(name);
+      const other = await withQueue(name);
+      await send(other, name, ['new']);
+      expect(await other.get(name)).toMatchObject({ content: Buffer.from('new') });
+      const received = await collect(late, name);
+      if (how === 'ack') late.ack(old);
+      else late.reject(old, how === 'requeue');
+      await send(late, name, ['later']);
+      await expect.poll(() => textsOf(received)).toEqual(['later']);
+      await other.close();
+      await expect.poll(() => textsOf(received)).toEqual(['later', 'new']);
+    },
+  );
+
   it('belongs to one connection if it is exclusive, and leaves no topic and no group behind', async () => {
     const { admin } = kafkaAt(broker().bootstrap);
     const connection = await connect091(broker().amqp);

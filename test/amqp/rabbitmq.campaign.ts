@@ -27,12 +27,18 @@ const QUEUES: readonly Readonly<Record<string, unknown>>[] = [
 
 type Pick = <T>(items: readonly T[]) => T;
 
+interface Held {
+  readonly message: amqplib.Message;
+  readonly queue: number;
+  isOfDeletedQueue: boolean;
+}
+
 interface Client {
   readonly connection: amqplib.ChannelModel;
   readonly channel: amqplib.ConfirmChannel;
   /** By queue. */
   readonly tags: Map<number, string>;
-  readonly unacknowledged: Map<string, amqplib.Message>;
+  readonly unacknowledged: Map<string, Held>;
 }
 
 /** The clients of one of the two systems. */
@@ -47,6 +53,11 @@ class Side {
   constructor(addresses: readonly string[], prefix: string) {
     this.#addresses = addresses;
     this.#prefix = prefix;
+  }
+
+  /** After a failure, some connections may be closed already. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.allSettled(this.clients.map(async ({ connection }) => connection.close()));
   }
 
   nameOf(what: string | number): string {
@@ -99,7 +110,9 @@ class Side {
         deaths,
       ]),
     );
-    if (!noAck) this.clients[at]!.unacknowledged.set(`${queue} ${content} ${list.length}`, message);
+    if (noAck) return;
+    const held: Held = { message, queue, isOfDeletedQueue: false };
+    this.clients[at]!.unacknowledged.set(`${queue} ${content} ${list.length}`, held);
   }
 
   async state(): Promise<string> {
@@ -109,6 +122,20 @@ class Side {
         counts.push(await channel.checkQueue(this.nameOf(queue)));
     return JSON.stringify({ counts, seen: Object.entries(this.seen).toSorted() }, undefined, 1);
   }
+}
+
+/**
+ * RabbitMQ 3.10 settles a message by the name of its queue and an internal number. If the queue has been replaced, and the
+ * channel consumes from the new one or holds a message of it, the new queue gets that number. It then settles whichever
+ * message has the number, even that of another client. A rejection of an unknown number can end the queue.
+ */
+function wouldReachNewQueue({ tags, unacknowledged }: Client, key: string): boolean {
+  const held = unacknowledged.get(key);
+  if (!held?.isOfDeletedQueue) return false;
+  return (
+    tags.has(held.queue) ||
+    [...unacknowledged.values()].some((it) => it.queue === held.queue && !it.isOfDeletedQueue)
+  );
 }
 
 /** Chooses by the state of one side, and returns the operation with its description. */
@@ -126,12 +153,14 @@ function operationFor(
   ];
   const [pattern, flag] = [pick([...KEYS, 'a.*', '#']), pick([true, false])];
   const { tags, unacknowledged } = model.clients[at]!;
-  const held = pick([...unacknowledged.keys()].toSorted());
+  const picked = pick([...unacknowledged.keys()].toSorted());
+  const held = wouldReachNewQueue(model.clients[at]!, picked) ? undefined : picked;
   const clientOf = (side: Side): Client => side.clients[at]!;
   const channelOf = (side: Side): amqplib.ConfirmChannel => clientOf(side).channel;
   const settle =
     (how: (channel: amqplib.Channel, message: amqplib.Message) => void) => async (side: Side) => {
-      if (held !== undefined) how(channelOf(side), clientOf(side).unacknowledged.get(held)!);
+      if (held === undefined) return;
+      how(channelOf(side), clientOf(side).unacknowledged.get(held)!.message);
       clientOf(side).unacknowledged.delete(held);
     };
   const operations: Record<string, (side: Side) => Promise<unknown>> = {
@@ -174,6 +203,8 @@ function operationFor(
     disconnect: (side) => side.connect(at),
     async delete(side) {
       side.declared.delete(queue);
+      for (const client of side.clients)
+        for (const it of client.unacknowledged.values()) it.isOfDeletedQueue ||= it.queue === queue;
       return channelOf(side).deleteQueue(side.nameOf(queue));
     },
   };
@@ -203,13 +234,11 @@ async function compare(
   const random = seededRandom(seed);
   const pick: Pick = (items) => items[random.uint32() % items.length]!;
   const prefix = `${addresses.length}-${seed}`;
-  const [model, ours] = [
-    new Side([rabbit], prefix),
-    new Side(
-      addresses.map((it) => `amqp://${it}`),
-      prefix,
-    ),
-  ];
+  await using model = new Side([rabbit], prefix);
+  await using ours = new Side(
+    addresses.map((it) => `amqp://${it}`),
+    prefix,
+  );
   for (const side of [model, ours]) {
     for (let at = 0; at < CLIENTS; at++) await side.connect(at);
     for (const type of EXCHANGES)
