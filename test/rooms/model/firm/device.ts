@@ -80,6 +80,8 @@ export class Device {
   lossReportsMax = 0;
   /** After a restore, the server refuses the earlier client's writes until a connection has outlasted its backlog. */
   isInDoubt = false;
+  /** The rows of the writes that it had received before a restore lost them, until it is online again. */
+  lostKeys = new Set<string>();
   readonly #sieves = new Map<string, Sieve[]>();
 
   constructor(world: RoomsWorld, person: Person, hasAll: boolean, earlier?: EarlierClient) {

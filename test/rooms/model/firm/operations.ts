@@ -7,7 +7,7 @@ import { changeByPage, changeByServer } from './changes.ts';
 import type { Device } from './device.ts';
 import { erase, type Change, type Question } from './model.ts';
 import { questionOf } from './questions.ts';
-import { expectCleanStorage, watchRenders } from './readers.ts';
+import { expectCleanStorage, predicted, watchRenders } from './readers.ts';
 import { NAMES, type Site } from './site.ts';
 
 export interface Step {
@@ -65,6 +65,26 @@ function write({ room, orders: to }: Device, change: Change): Promise<RoomWrite>
   return room.publish(...publishingOf(change, to));
 }
 
+/** A part's key is unlike those of the other tables. */
+const keysOf = (change: Change): string[] =>
+  change.type === 'complete' ? [change.key, change.part] : [change.key];
+
+/**
+ * Whether the write of a page that has missed a restore depends on a lost version, or may come to depend on a row that it does not
+ * name. The server may refuse it as `Superseded` (docs/reference/rooms-page.md#writes-that-depend-on-others).
+ */
+function mayBeSuperseded(device: Device, change: Change): boolean {
+  const { lostKeys } = device;
+  const isDeletion = change.type === 'delete' || ('value' in change && change.value === null);
+  if (lostKeys.size === 0 || isDeletion) return false;
+  if (keysOf(change).some((key) => lostKeys.has(key))) return true;
+  if (change.type === 'visit') return lostKeys.has(change.value!.order);
+  if (change.type !== 'complete') return false;
+  // A prediction that refuses does not read the part.
+  const isOpen = predicted(device, device.copy).orders.get(change.key)?.state === 'open';
+  return !isOpen || !device.copy.used.has(change.part);
+}
+
 function setOnline({ site, device }: Step, isOnline: boolean): true | undefined {
   if (device.isOnline === isOnline) return undefined;
   device.isOnline = isOnline;
@@ -108,7 +128,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const change = changeByPage(random, id * BURST_MAX, device.shown());
       if (!change || !isKnown) return undefined;
       if (device.isEarlier && ['complete', 'visit'].includes(change.type)) return undefined;
-      if (device.isInDoubt) return undefined;
+      if (device.isInDoubt || mayBeSuperseded(device, change)) return undefined;
       device.outbox.push({ id, change });
       site.send();
       void (await site.world.result(write(device, change)))
@@ -207,6 +227,7 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       const closed = random.happens(0.4) && closeQuery(step);
       if (closed) await site.settle();
       const isAway = random.happens(0.5) && setOnline(step, false);
+      if (isAway) step.device.lostKeys = new Set(lost.flatMap(keysOf));
       await restore();
       // These may get the offsets of the lost writes.
       const later = random.happens(0.5) && (await burst({ ...step, id: id + SPARE_IDS }));

@@ -49,7 +49,7 @@ function featuresOfAnswer(question: Question, rows: readonly Row[], firm: Firm):
 }
 
 /** A prediction replaces the whole row that the page has, whatever role its user has got since the page went offline. */
-function predicted({ outbox, person }: Device, state: Firm): Firm {
+export function predicted({ outbox, person }: Device, state: Firm): Firm {
   if (outbox.length === 0) return state;
   const firm = structuredClone(state);
   for (const { change } of outbox) apply(firm, change, { ...person, isOffice: true });

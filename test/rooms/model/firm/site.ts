@@ -124,6 +124,7 @@ export class Site {
     for (const device of online) {
       device.isCutOff = false;
       device.isInDoubt = false;
+      device.lostKeys.clear();
       device.past = device.past.filter((it) => !device.undone.has(it));
     }
     for (const device of this.devices) device.recent = device.isOnline ? [device.copy] : [];
