@@ -10,6 +10,8 @@ export type SeenRow = readonly [
   timestampMs: number,
   /** Of the last pending write that had changed it, or 0. */
   sequence: number,
+  /** Of the pending writes in front of that one, the latest first. A negative number stands for all writes from that sequence on. */
+  ...earlier: number[],
 ];
 
 export type Seen = readonly [
@@ -29,3 +31,5 @@ export type Seen = readonly [
 
 /** So many fit into an `origin`. */
 export const SEEN_ROWS_MAX = 32;
+/** The most pending writes that a row names one by one. */
+export const SEEN_WRITES_MAX = 8;

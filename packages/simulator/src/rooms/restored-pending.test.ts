@@ -219,6 +219,91 @@ it.each(WRITES)(
   },
 );
 
+describe('a write on a row that shows several pending writes', () => {
+  /** Bob's lost write has made the row private. It will be refused, because Ann never returns. */
+  async function startWithLostWrite() {
+    const it = await startShowing();
+    const { world, ann, bob, accepted, restore } = it;
+    await accepted(ann.room.update(tasks, 'a', { title: 'lost' }));
+    await accepted(bob.room.update(tasks, 'a', { isPrivate: true }));
+    await world.wait(500);
+    await restore();
+    return it;
+  }
+
+  describe.each([1, 20])('behind %i that were made without seeing a lost one', (count) => {
+    it.each(WRITES)('is refused if the lost one is: %s', async (_, write) => {
+      const { world, run, bob, shownTo } = await startWithLostWrite();
+      const shown = () => bob.room.rows(tasks).get('a')?.value;
+      // The page gets the restored rows, and has yet to hear that its write is lost.
+      const dropped: 'verify'[] = ['verify'];
+      bob.page.onConnection = (connection) => dropMessages(connection, dropped);
+      await bob.comeBack();
+      expect(shown()).toEqual({ title: 'public' });
+      for (let n = 0; n < count; n++) await run(bob.room.update(tasks, 'a', { title: 'between' }));
+      dropped.pop();
+      bob.page.setOffline(true);
+      await bob.comeBack();
+      expect(shown()).toEqual({ title: 'between', isPrivate: true });
+      await run(write(bob.room));
+      await world.wait(PATIENCE_MS);
+      expect(await shownTo('cat')).toBe('[{"title":"between"},{"of":"a"}]');
+      expect(bob.refusals()).toEqual(['Superseded', 'Superseded']);
+    });
+  });
+
+  it('is refused with the first of them if the one in between is cancelled', async () => {
+    const { world, run, bob, shownTo } = await startWithLostWrite();
+    await bob.comeBack();
+    const between = await run(bob.room.update(tasks, 'a', { title: 'between' }));
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    const cancelling = between.cancel();
+    await world.wait(PATIENCE_MS);
+    expect(await run(cancelling)).toBe(true);
+    expect(await shownTo('cat')).not.toContain(SECRET);
+  });
+
+  it('is stored if only a write of another row is refused', async () => {
+    const { run, bob, shownTo, restore, hide } = await startShowing();
+    await hide();
+    await restore();
+    await run(bob.room.publish(tasks, { key: 'b', value: {} }));
+    await run(bob.room.update(tasks, 'b', { title: 'first' }));
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    for (let n = 1; n <= 20; n++) await run(bob.room.update(tasks, 'b', { title: `edit ${n}` }));
+    await bob.comeBack(PATIENCE_MS);
+    expect(await shownTo('cat')).toContain('edit 20');
+    expect(bob.refusals()).toEqual(['Superseded']);
+  });
+
+  it('fits into its message if it names many such rows', async () => {
+    const { world, run, bob, shownTo } = await startShowing();
+    const keys = Array.from({ length: 32 }, (_, n) => `row${n}`);
+    for (const key of keys) await run(bob.room.publish(tasks, { key, value: {} }));
+    // These writes give the later ones longer sequence numbers.
+    const write = () => bob.room.publish(plain, { key: 'a', value: {} });
+    await run(Promise.all(Array.from({ length: 1000 }, write)));
+    await world.wait(5000);
+    bob.page.setOffline(true);
+    for (const key of keys)
+      for (let n = 0; n < 9; n++) await run(bob.room.update(tasks, key, { title: `edit ${n}` }));
+    const value = { ...Object.fromEntries(keys.map((key) => [key, key])), title: 'links' };
+    await run(bob.room.publish(tasks, { key: 'links', value }));
+    await bob.comeBack(PATIENCE_MS);
+    expect(await shownTo('cat')).toContain('links');
+  });
+
+  it('is stored if a whole row has replaced the refused one', async () => {
+    const { world, run, bob, shownTo } = await startWithLostWrite();
+    await bob.comeBack();
+    await run(bob.room.publish(tasks, { key: 'a', value: {} }));
+    await run(bob.room.update(tasks, 'a', { title: 'seen in public' }));
+    await world.wait(PATIENCE_MS);
+    expect(await shownTo('cat')).toContain('seen in public');
+    expect(bob.refusals()).toEqual(['Superseded']);
+  });
+});
+
 describe('a tab that reads rows only with `follow`', () => {
   it.each(WRITES)('has its pending write refused, and not the next: %s', async (_, write) => {
     const { run, bob, accepted, shownTo, restore, hide } = await startShowing(followAll);

@@ -3,7 +3,7 @@ import { utf8Decode } from '@odradek/protocol/utf8';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
-import { SEEN_ROWS_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
 import type { NewWrite } from '../storage/format.ts';
 import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
@@ -13,6 +13,9 @@ import type { View } from './view.ts';
 
 /** Adds the `origin`. A call gets a more exact one with its `sequence`, when its prediction has run. */
 export type SeenNote = (write: NewWrite, sequence?: number) => NewWrite;
+
+/** So many earlier writes fit into an `origin` one by one, besides its rows. */
+const EARLIER_MAX = 24;
 
 function fieldsOf(row: Content | undefined): unknown[] {
   try {
@@ -44,15 +47,28 @@ export function noteSeen(
           for (const table of tables) keys.add(storedKeyOf(table, `${field}`));
     };
     let count = 0;
+    let earlierCount = 0;
     const rowsOf = (ids: Iterable<string>, onRow?: typeof follow): SeenRow[] => {
       const rows: SeenRow[] = [];
       for (const id of ids)
         for (const entries of shown) {
-          const { confirmed, record } = entries.get(id) ?? {};
+          const { confirmed, record, writers = [] } = entries.get(id) ?? {};
           if (!(confirmed ?? record) || ++count > SEEN_ROWS_MAX) continue;
           const { offset = -1, timestampMs = 0 } = confirmed ?? {};
           const pending = record && record.offset < 0 ? (record.sequence ?? 0) : 0;
-          rows.push([hashOfText(id), offset, timestampMs, pending]);
+          const row: [...SeenRow] = [hashOfText(id), offset, timestampMs, pending];
+          let isNamed: boolean | undefined;
+          // The last write cannot stand for the earlier ones: it may have been made while the tab did not show them, or be cancelled.
+          for (const { write } of writers) {
+            if (write.sequence < pending)
+              if (++earlierCount > EARLIER_MAX) row[4] = -write.sequence;
+              else if (row.length < 3 + SEEN_WRITES_MAX) row.push(write.sequence);
+              else if (write.acceptedMs || !isNamed) row.push(-write.sequence);
+            if (write.key && !write.removed) break;
+            // Such a write has named those in front of it, except for lost ones that have become pending since.
+            isNamed = `${write.origin}`.includes(`${row[0]}`);
+          }
+          rows.push(row);
           onRow?.(record);
         }
       return rows;

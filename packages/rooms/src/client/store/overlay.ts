@@ -2,6 +2,7 @@
  * Pending writes on top of confirmed records. Each write knows the ids that it has read and written. So a change reaches
  * only the writes that can see it, and ends at the first whose result stays the same.
  */
+import { SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
 import { OrderedMap } from './ordered-map.ts';
 import type { Table } from './table.ts';
@@ -62,8 +63,14 @@ export class Overlay {
     return layer ? layer.written.get(id) : this.confirmed(id);
   }
 
-  isPending(id: string): boolean {
-    return this.#writers.has(id);
+  /** The latest layers that write it, in reverse order, and then the first if there are more. */
+  writersOf(id: string): Layer[] | undefined {
+    const layers = this.#writers.get(id);
+    return (
+      layers && [
+        ...new Set([...layers.scan({ isReversed: true }, SEEN_WRITES_MAX), ...layers.scan({}, 1)]),
+      ]
+    );
   }
 
   confirm(id: string, record: CopiedRecord | undefined): void {

@@ -80,7 +80,8 @@ export class RecordStore<V> {
     const below = { get: (id: string) => shown.entries.get(id)?.record };
     const written = this.#kind.run({ write } as Layer, below as Below);
     for (const [id, record] of written instanceof Promise ? [] : written) {
-      const entry = this.#entryOf(shown, id, shown.entries.get(id)?.confirmed, record, true);
+      const { confirmed, writers = [] } = shown.entries.get(id) ?? {};
+      const entry = this.#entryOf(shown, id, confirmed, record, writers);
       if (!(entry instanceof Promise)) table.set(id, entry);
     }
     return table;
@@ -141,7 +142,7 @@ export class RecordStore<V> {
     const [table, overlay] = [this.#table, this.#overlay];
     const waiting: Promise<void>[] = [];
     for (const [id, confirmed] of overlay.touched) {
-      const entry = this.#entryOf(table, id, confirmed, overlay.get(id), overlay.isPending(id));
+      const entry = this.#entryOf(table, id, confirmed, overlay.get(id), overlay.writersOf(id));
       const set = whenKnown(entry, (it) => table.set(id, it));
       if (set instanceof Promise) waiting.push(set);
     }
@@ -156,13 +157,20 @@ export class RecordStore<V> {
     id: string,
     confirmed: CopiedRecord | undefined,
     record: CopiedRecord | undefined,
-    isPending: boolean,
+    writers: Entry['writers'],
   ): MaybePromise<Entry<V>> {
     const [kind, before] = [this.#kind, table.entries.get(id)];
     const place = record ? kind.placeOf(record, before) : (before?.place ?? 0);
     const decoded =
       record && (record === before?.record ? before.message : kind.decode(id, record));
-    return whenKnown(decoded, (message) => ({ confirmed, record, message, isPending, place }));
+    return whenKnown(decoded, (message) => ({
+      confirmed,
+      record,
+      message,
+      isPending: !!writers,
+      writers,
+      place,
+    }));
   }
 }
 

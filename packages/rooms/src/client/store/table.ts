@@ -1,5 +1,5 @@
 import type { RoomMessage } from '../api.ts';
-import type { CopiedRecord } from '../storage/format.ts';
+import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
 import { OrderedMap } from './ordered-map.ts';
 
 /** All that a tab knows of one row or event. */
@@ -11,6 +11,8 @@ export interface Entry<V = unknown> {
   /** Undefined if there is no record, or it does not fit the topic. */
   readonly message: RoomMessage<V> | undefined;
   readonly isPending: boolean;
+  /** A result of `writersOf`. It lacks the writes that are only previewed. */
+  readonly writers?: readonly { readonly write: StoredWrite }[] | undefined;
   /** Orders the messages. */
   readonly place: number;
 }

@@ -18,6 +18,10 @@ it('reads that a server which notes its watches has given the offset', () => {
   expect(read('[7,1767225600000,[],null,1]')).toEqual([7, 1_767_225_600_000, [], null, 1]);
 });
 
+it('reads the earlier pending writes of a row', () => {
+  expect(read('[7,0,[[1,5,0,30,29,-2]],null]')).toEqual([7, 0, [[1, 5, 0, 30, 29, -2]], null]);
+});
+
 it.each([
   '[',
   '[]',
@@ -25,6 +29,7 @@ it.each([
   '[0.5,0,[],null]',
   '[1,"0",[],null]',
   '[1,0,[[1,2,3]],null]',
+  `[1,0,[[${Array(14).fill(1)}]],null]`,
   '[1,0,[],[[1,1e300,0,0]]]',
   `[1,0,[${Array(33).fill('[0,0,0,0]')}],null]`,
 ])('ignores %s', (origin) => expect(read(origin)).toBeUndefined());

@@ -3,7 +3,7 @@
  * its page names the versions that it had shown (wire/seen.ts). For a row that it does not name, any loss of what it had seen counts.
  */
 import { hashOfText } from '../../records/digest.ts';
-import { SEEN_ROWS_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
 import { undoneWritesKeyOf, type LogRecord } from '../log/log-record.ts';
 import { resentTimeKeyOf } from '../log/row-versions.ts';
 import { isUndoneUpTo, isVersionUndone, type Claimed } from '../log/undone-states.ts';
@@ -35,7 +35,11 @@ export const hasProof = ({ origin }: SentWrite): boolean =>
   typeof origin === 'string' && !origin.startsWith('[');
 
 const isRow = (row: unknown): boolean =>
-  Array.isArray(row) && row.length === 4 && row.every(Number.isFinite) && isOffset(row[1]);
+  Array.isArray(row) &&
+  row.length >= 4 &&
+  row.length <= 5 + SEEN_WRITES_MAX &&
+  row.every(Number.isFinite) &&
+  isOffset(row[1]);
 const isOffset = (offset: unknown): boolean =>
   Number.isSafeInteger(offset) && (offset as number) >= -1;
 const isList = (rows: unknown): boolean =>
@@ -95,14 +99,20 @@ export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence
         other === hash && (offset >= 0 || (row.writer === writer && row.sequence >= sequence)),
     );
 
+  const isAnyUndoneFrom = async (sequence: number): Promise<boolean> =>
+    sequence <= lastUndone ||
+    partition.ask(({ writes }) => !!writes.find(write.room, undoneWritesKeyOf(writer), sequence));
+
   async function isUndone(sequence: number): Promise<boolean> {
+    if (sequence < 0) return isAnyUndoneFrom(-sequence);
     if (await isNoted(undoneWritesKeyOf(writer), sequence)) return true;
     return sequence <= lastUndone && !(await isNoted(writer, sequence));
   }
 
   // The user had seen the effect of a pending write, which may have made the row private.
-  for (const [, , , sequence] of listed)
-    if (sequence > 0 && (await isUndone(sequence))) return 'lost';
+  const pending = new Set(listed.flatMap((row) => row.slice(3)).filter(Boolean));
+  if (pending.size > 0 && (await isAnyUndoneFrom(Math.min(...[...pending].map(Math.abs)))))
+    for (const sequence of pending) if (await isUndone(sequence)) return 'lost';
   const lacksNames = (write.call !== undefined && read === null) || ![...present].every(isNamed);
   if (isGuarded && lacksNames && keys && (await isUndoneUpTo(claimed, offset))) return 'lost';
   for (const row of listed) if (!(await isBack(row))) return 'awaited';
