@@ -156,6 +156,14 @@ it.each([
   await provider.destroy();
 });
 
+it('a write that names several pending writes of its row is stored', async () => {
+  const { app, staff } = staffOf(product);
+  const { data, connect, shop } = await start('earlier-writes-eafba459', app);
+  expect(data.tables).toMatch(/\[\[-?\d+,\d+,\d+,2,1]]/);
+  await (await connect(await storageWith(data.tables))).front.flush();
+  expect((await shop.get(staff, 'ann'))?.value).toEqual({ name: 'Annie', salary: 5 });
+});
+
 // The maker `made-at` has written both.
 it.each(['made-at-232611c3', 'held-writes-265795f5'])(
   'a write of %s knows the address at which it was made',

@@ -38,7 +38,13 @@ export function staffOf({ defineApp, topic }: typeof Rooms) {
   const app = defineApp({
     topics: { staff },
     authenticate: () => ({ id: 'ada' }),
-    rooms: { shop: { read: () => true, view: { staff: () => ({ except: ['salary'] }) } } },
+    rooms: {
+      shop: {
+        read: () => true,
+        write: { staff: () => true },
+        view: { staff: () => ({ except: ['salary'] }) },
+      },
+    },
   });
   return { app, staff };
 }

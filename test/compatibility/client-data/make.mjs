@@ -253,6 +253,23 @@ const FILLERS = {
     return { tables: cleared.dumps.at(-1) };
   },
 
+  /** Three pending updates of one row under a view. */
+  async 'earlier-writes'(stage) {
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+    const { front, session, dumps, room } = await startClient(stage);
+    const rows = room.rows(staff);
+    rows.subscribe(() => {});
+    await until(() => rows.get('ann') !== undefined);
+    await session.close();
+    for (const name of ['Anna', 'Anne', 'Annie']) {
+      await room.update(staff, 'ann', { name });
+      await until(() => rows.get('ann').value.name === name);
+    }
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -295,6 +312,7 @@ async function make(kind, writeProgram) {
   const dataDir = await mkdtemp(join(tmpdir(), 'shop-'));
   const describe = {
     answers: product.shelfOf,
+    'earlier-writes': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
     'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),
