@@ -16,7 +16,7 @@ const GROUP_MS_MAX = 500;
 
 export const REASONS: Readonly<Record<DelayName, string>> = {
   RateLimited: 'you write more records a second than the app allows: they are written more slowly',
-  RuleFailed: 'a rule or a mutation of the app has failed or is slow: the server tries again',
+  RuleFailed: 'a rule of the app or a mutation has failed or is slow: the server tries again',
   ClusterUnavailable: 'the server cannot store records now: it tries again',
   ServerOutdated: 'this server has an older version of the app: the write waits for a newer one',
   AwaitsLostWrite:
