@@ -155,9 +155,60 @@ describe('after the storage was cleared', () => {
     expect([copies(), tab.errors]).toEqual([1, ['StorageCleared']]);
   });
 
-  it.each([200_000, 330_000])(
-    'a quota of %i bytes does not stop a document of 100 kB',
-    async (roomStoredBytes) => {
+  it.each(['online', 'offline'])(
+    'a deleted document does not return with a refused copy that a new tab resumes %s',
+    async (how) => {
+      const { server, browser, tab } = await startWithText();
+      server.readers.add('ada');
+      await tab.clearStorage();
+      await tab.type(' refused');
+      await expect(tab.provider.flush()).rejects.toThrow('read only');
+      await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
+      await tab.kill();
+      server.readers.clear();
+      await server.broker.room('note').delete();
+      browser.isOffline = true;
+      const next = await browser.open();
+      await expect.poll(() => next.text.toString()).toBe('saved lost refused');
+      if (how === 'online') {
+        browser.isOffline = false;
+        next.front.resume();
+        await joined(next);
+        await expect.poll(() => next.provider.getSnapshot().error?.message).toContain('Deleted');
+      }
+      next.provider.resume();
+      await next.provider.destroy();
+      await next.kill();
+      await browser.sendOutbox();
+      await expect.poll(() => browser.pendingCount()).toBe(0);
+      expect((await server.open('bob')).text.toString()).toBe('');
+    },
+  );
+
+  it('a refused copy is stored by `resume`, and outlasts a restore', async () => {
+    const { server, restore, browser, tab } = await startWithText();
+    server.readers.add('ada');
+    await tab.clearStorage();
+    await tab.type(' refused');
+    await expect(tab.provider.flush()).rejects.toThrow('read only');
+    await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
+    await tab.kill();
+    server.readers.clear();
+    const next = await browser.open();
+    await expect.poll(() => next.text.toString()).toBe('saved lost refused');
+    next.provider.resume();
+    await next.provider.flush();
+    await next.kill();
+    await restore();
+    await expectText(server, browser, 'saved lost refused');
+  });
+
+  it.each([
+    [200_000, ['StorageCleared', 'CopyNotKept']],
+    [330_000, ['StorageCleared']],
+  ])(
+    'a quota of %i bytes does not stop a document of 100 kB, and causes %j',
+    async (roomStoredBytes, errors) => {
       const { server, tab } = await startWithLargeText(100_000, { roomStoredBytes });
       const bob = await server.open('bob');
       const before = piecesOf(bob).length;
@@ -169,7 +220,7 @@ describe('after the storage was cleared', () => {
       await tab.provider.flush();
       await sent(tab);
       await expect.poll(() => bob.text.toString().slice(100_000)).toBe(' later and more');
-      expect(tab.provider.getSnapshot().error).toBeUndefined();
+      expect([tab.provider.getSnapshot().error, tab.errors]).toEqual([undefined, errors]);
     },
   );
 
@@ -184,6 +235,7 @@ describe('after the storage was cleared', () => {
     await tab.provider.flush();
     await tab.front.flush();
     expect([copies(), tab.provider.getSnapshot().error]).toEqual([count, undefined]);
+    expect(tab.errors.includes('CopyNotKept')).toBe(count === 0);
   });
 
   it('one copy for each clearing serves all providers, also later ones', async () => {
@@ -307,7 +359,7 @@ describe('after the storage was cleared', () => {
       await tab.provider.flush();
       await sent(tab);
     }
-    expect(copies()).toBe(3);
+    expect([copies(), tab.errors]).toEqual([3, ['StorageCleared', 'CopyNotKept']]);
   });
 });
 

@@ -2,8 +2,8 @@
 export class DocumentError extends Error {
   override readonly name = 'DocumentError';
   /**
-   * 'Deleted', 'UnknownFormat', 'InvalidUpdate', 'UpdatesMissing', 'Destroyed', or the server's name for a refusal, such as
-   * 'NotAllowed'.
+   * 'Deleted', 'UnknownFormat', 'InvalidUpdate', 'UpdatesMissing', 'CopyNotKept', 'Destroyed', or the server's name for a
+   * refusal, such as 'NotAllowed'.
    */
   readonly errorName: string;
 

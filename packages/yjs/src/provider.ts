@@ -103,7 +103,12 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const random = new Y.Doc().clientID;
     this.#writer = new RowWriter(room, topic, random);
     const storage = new StorageWatch(room, topic);
-    this.#copy = new SpareCopy({ ...this.#parts, doc, storage, random });
+    const title = `the document ${topic.name} of the room ${room.name}`;
+    const onAbandoned = (cause: string): void => {
+      const reason = `this browser's storage was cleared, and has got no new copy of ${title}: ${cause}. Edits go on, but a restore of the server may lose earlier text`;
+      this.#host.report(new DocumentError('CopyNotKept', reason));
+    };
+    this.#copy = new SpareCopy({ ...this.#parts, doc, storage, random, onAbandoned });
     this.#sender = new EditSender(this.#writer, this.#host.clock, {
       onAccepted: () => this.#accepted(),
       onFailed: (error) => this.#writeFailed(error),
@@ -111,7 +116,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#presence = new RoomAwareness(doc, room.presence, `yjs:${topic.name}`);
     this.awareness = this.#presence.awareness;
     this.#gaps = new GapWatch(doc, this.#host.clock, () => {
-      const reason = `the document ${topic.name} of the room ${room.name} cannot show some changes, because earlier ones are missing: a restore has lost them, or the server has refused or deleted them`;
+      const reason = `${title} cannot show some changes, because earlier ones are missing: a restore has lost them, or the server has refused or deleted them`;
       this.#host.report(new DocumentError('UpdatesMissing', reason));
     });
     const onUpdate = doc.on('update', (update, origin, _, { local }) =>
@@ -158,7 +163,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     this.#failure = undefined;
     if (this.#refused.isEmpty) return this.#compare();
-    this.#sender.watch(this.#refused.writeAgain(this.#writer));
+    this.#sender.watch(this.#refused.writeAgain(this.#writer, this.#copy.lastStoredMs));
     this.#copyIfDue();
     this.#changed();
     void this.#compareStored();
@@ -347,7 +352,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   /** Only the rows tell which of them are free. */
   #moveCrowdedOut(): void {
     if (!this.#isReady || this.#crowdedOut.isEmpty) return;
-    this.#sender.watch(this.#crowdedOut.writeAgain(this.#writer));
+    this.#sender.watch(this.#crowdedOut.writeAgain(this.#writer, this.#copy.lastStoredMs));
     this.#changed();
   }
 

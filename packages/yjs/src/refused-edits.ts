@@ -27,13 +27,17 @@ export class RefusedEdits {
     return changes.added;
   }
 
-  /** Not into the same rows, which may have become full. The refused writes go only when the new ones are stored. */
-  async writeAgain(writer: RowWriter): Promise<RoomWrite[]> {
+  /**
+   * Not into the same rows, which may have become full. The refused writes go only when the new ones are stored.
+   * `copiedMs` is as in `addPieces`.
+   */
+  async writeAgain(writer: RowWriter, copiedMs: number): Promise<RoomWrite[]> {
     const refused = this.#take();
     const fields = refused.flatMap((write) => Object.entries(fieldsOf(write)));
     writer.leaveRow();
     try {
-      const writes = await writer.addPieces(fields.map(([name, text]) => ({ name, text })));
+      const pieces = fields.map(([name, text]) => ({ name, text }));
+      const writes = await writer.addPieces(pieces, copiedMs);
       await Promise.all(refused.map((write) => write.discard()));
       return writes;
     } catch (error) {

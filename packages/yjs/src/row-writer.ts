@@ -75,9 +75,13 @@ export class RowWriter {
     return this.addPieces(piecesOf(`${this.id}.${(this.#sequence++).toString(36)}`, update));
   }
 
-  addPieces(pieces: readonly Piece[]): Promise<RoomWrite[]> {
+  /** The server drops the pieces of a spare copy if the room was deleted after the time `copiedMs`. */
+  addPieces(pieces: readonly Piece[], copiedMs?: number): Promise<RoomWrite[]> {
     const writes = this.#rows.get(HEAD) ? [] : [this.set(HEAD, { [FORMAT + this.id]: '' })];
-    for (const piece of pieces) writes.push(this.#write(this.#placed(piece)));
+    for (const piece of pieces) {
+      const sinceMs = piece.name.includes(OFFSET_MARK) ? copiedMs : undefined;
+      writes.push(this.#write(this.#placed(piece), sinceMs));
+    }
     return Promise.all(writes);
   }
 

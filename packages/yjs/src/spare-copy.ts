@@ -1,7 +1,7 @@
 /**
  * A cleared storage has lost the writes that would bring the document back after a restore. A copy of the whole document
  * takes their place, because the outbox keeps it like any accepted write. Each change is also written by itself, so a
- * copy that fails is no error of the document.
+ * copy that fails does not stop the document.
  */
 import type { Clock, TimerHandle } from '@odradek/ports';
 import type { RefusedWrite, RoomWrite, Rows } from '@odradek/rooms';
@@ -31,6 +31,7 @@ export interface SpareCopyParts {
   readonly storage: StorageWatch;
   /** A positive integer that differs between tabs. */
   readonly random: number;
+  readonly onAbandoned: (reason: string) => void;
 }
 
 const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
@@ -61,8 +62,10 @@ export class SpareCopy {
   #pause: TimerHandle | undefined;
   /** The latest row of the document that the server is known to have had. */
   #lastStored: StoredRow | undefined;
-  /** The offset in the name of the first pending copy that has reached the document. */
+  /** The offset in the name of the first pending or refused copy that has reached the document. */
   #copiedAt = Infinity;
+  /** The pieces of copies that stay in the outbox behind refused changes. */
+  #refused: RefusedWrite[] = [];
 
   constructor(parts: SpareCopyParts) {
     this.#parts = parts;
@@ -73,7 +76,12 @@ export class SpareCopy {
     return this.#state === 'due' || this.#state === 'dueWithChange';
   }
 
-  /** Whether the rows have shown a pending copy of a document that the server has deleted since. */
+  /** The time by which the server decides whether a refused copy may be written again. With 0, any deletion prevents that. */
+  get lastStoredMs(): number {
+    return this.#lastStored?.timestampMs ?? 0;
+  }
+
+  /** Whether the document has got an unsent copy of a document that the server has deleted since. */
   get isOfDeleted(): boolean {
     return this.#parts.rows.deletedAt() > this.#copiedAt;
   }
@@ -130,7 +138,7 @@ export class SpareCopy {
     const update = Y.encodeStateAsUpdate(doc);
     this.#attempts++;
     this.#keep();
-    if (update.length > COPY_BYTES_MAX) return;
+    if (update.length > COPY_BYTES_MAX) return this.#abandon('it has more than 8 MiB');
     const replaced = [...entries.complete.values()];
     // Without a claim, providers would see the document twice and merge it.
     const claim = writer.set(CLAIMS, { [writer.id + COPY_MARK]: '' });
@@ -145,17 +153,29 @@ export class SpareCopy {
    * Returns whether a refused write is part of a copy or of a merge, and can go. After refused changes it stays like them, because they
    * depend on it.
    */
-  dropsRefused({ key, value, errorName }: RefusedWrite, hasRefusedChanges: boolean): boolean {
-    if (!Object.keys(value ?? {}).some(isOfCopy)) return false;
-    if (key === CLAIMS) return true;
-    if (errorName === OVER_QUOTA) this.#state = 'abandoned';
-    else if (hasRefusedChanges) return false;
-    else this.#failed();
+  dropsRefused(write: RefusedWrite, hasRefusedChanges: boolean): boolean {
+    const name = Object.keys(write.value ?? {}).find(isOfCopy);
+    if (name === undefined) return false;
+    const offset = offsetOfCopy(name);
+    if (write.key === CLAIMS || this.#parts.rows.deletedAt() > offset) return true;
+    const isOverQuota = write.errorName === OVER_QUOTA;
+    if (hasRefusedChanges && !isOverQuota) {
+      this.#copiedAt = Math.min(this.#copiedAt, offset);
+      if (this.#refused[0]?.isKept() === false) this.#refused = [];
+      this.#refused.push(write);
+      return false;
+    }
+    const isOfMerge = offset === Infinity && !this.#pieces.some((piece) => piece.name === name);
+    if (isOfMerge) return true;
+    if (isOverQuota) this.#abandon('a quota has no space for it');
+    else this.#failed(write.reason);
     return true;
   }
 
-  /** A server of release 0.3.0 accepts a copy that was stored offline, even if the document has been deleted meanwhile. */
+  /** Removes the copies of a deleted document. If that fails, the next provider sees them, and stops as this one has. */
   withdraw(): void {
+    for (const write of this.#refused) write.discard().catch(() => {});
+    // A server of release 0.3.0 accepts a copy that was stored offline, even if the document has been deleted meanwhile.
     this.#parts.writer.removePieces(this.#shown(this.#pieces)).catch(() => {});
   }
 
@@ -169,10 +189,17 @@ export class SpareCopy {
     this.check(false);
   }
 
-  #failed(): void {
+  #failed(reason: string): void {
     if (this.#state !== 'kept') return;
-    this.#state = this.#attempts < ATTEMPTS_MAX ? 'dueWithChange' : 'abandoned';
-    if (this.isDue) this.#parts.storage.forgetCopy();
+    if (this.#attempts >= ATTEMPTS_MAX) return this.#abandon(reason);
+    this.#state = 'dueWithChange';
+    this.#parts.storage.forgetCopy();
+  }
+
+  #abandon(reason: string): void {
+    if (this.#state === 'abandoned') return;
+    this.#state = 'abandoned';
+    this.#parts.onAbandoned(reason);
   }
 
   /** Like a merge, a whole copy replaces the entries. A part of one would take up the quota for good. */
@@ -185,7 +212,7 @@ export class SpareCopy {
     const { writer } = this.#parts;
     const [ofClaim, ...outcomes] = await Promise.all([claim, ...writes].map(outcomeOf));
     const isUnstored = outcomes.includes('unstored');
-    if (isUnstored) this.#failed();
+    if (isUnstored) this.#failed('the storage cannot take it');
     if (outcomes.every((outcome) => outcome === 'sent'))
       await writer.removePieces(this.#shown(replaced.flatMap((entry) => entry.pieces)));
     else if (isUnstored || outcomes.includes(OVER_QUOTA))
