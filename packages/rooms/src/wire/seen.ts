@@ -10,7 +10,10 @@ export type SeenRow = readonly [
   timestampMs: number,
   /** Of the last pending write that had changed it, or 0. */
   sequence: number,
-  /** Of the pending writes in front of that one, the latest first. A negative number stands for all writes from that sequence on. */
+  /**
+   * Of the pending writes in front of that one, the latest first. A negative number stands for all writes from that sequence on.
+   * Behind a 0 it counts only if the write in front of the 0 is not stored, because that write has named them.
+   */
   ...earlier: number[],
 ];
 

@@ -263,6 +263,28 @@ describe('a write on a row that shows several pending writes', () => {
     expect(await shownTo('cat')).not.toContain(SECRET);
   });
 
+  it.each([1, 8, 20])(
+    'is refused with a write that was pending during the restore if the %i in between are cancelled',
+    async (count) => {
+      const { world, run, ann, bob, accepted, shownTo, restore } = await startShowing();
+      await accepted(ann.room.update(tasks, 'a', { title: 'lost' }));
+      await world.wait(500);
+      await restore();
+      await run(bob.room.update(tasks, 'a', { isPrivate: true }));
+      // That write now waits for Ann's, and the later ones are made on the restored row.
+      await bob.comeBack();
+      const between = [];
+      for (let n = 0; n < count; n++)
+        between.push(await run(bob.room.update(tasks, 'a', { title: `between ${n}` })));
+      await run(bob.room.update(tasks, 'a', { title: SECRET }));
+      const cancelling = Promise.all(between.map((write) => write.cancel()));
+      await world.wait(PATIENCE_MS);
+      expect(await run(cancelling)).not.toContain(false);
+      expect(await shownTo('cat')).not.toContain(SECRET);
+      expect(bob.refusals()).toEqual(['Superseded', 'Superseded']);
+    },
+  );
+
   it('is stored if only a write of another row is refused', async () => {
     const { run, bob, shownTo, restore, hide } = await startShowing();
     await hide();

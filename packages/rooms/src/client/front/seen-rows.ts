@@ -64,6 +64,7 @@ export function noteSeen(
               if (++earlierCount > EARLIER_MAX) row[4] = -write.sequence;
               else if (row.length < 3 + SEEN_WRITES_MAX) row.push(write.sequence);
               else if (write.acceptedMs || !isNamed) row.push(-write.sequence);
+              else row.push(0, -write.sequence);
             if (write.key && !write.removed) break;
             // Such a write has named those in front of it, except for lost ones that have become pending since.
             isNamed = `${write.origin}`.includes(`${row[0]}`);

@@ -109,10 +109,20 @@ export async function presenceOfSeen(needs: Needs, seen: Seen): Promise<Presence
     return sequence <= lastUndone && !(await isNoted(writer, sequence));
   }
 
+  async function showsUndone([, , , ...sequences]: SeenRow): Promise<boolean> {
+    let previous = 0;
+    for (const sequence of sequences) {
+      if (sequence === 0 && previous > 0 && (await isNoted(writer, previous))) return false;
+      if (sequence !== 0 && (await isUndone(sequence))) return true;
+      previous = sequence;
+    }
+    return false;
+  }
+
   // The user had seen the effect of a pending write, which may have made the row private.
-  const pending = new Set(listed.flatMap((row) => row.slice(3)).filter(Boolean));
-  if (pending.size > 0 && (await isAnyUndoneFrom(Math.min(...[...pending].map(Math.abs)))))
-    for (const sequence of pending) if (await isUndone(sequence)) return 'lost';
+  const pending = listed.flatMap((row) => row.slice(3)).filter(Boolean);
+  if (pending.length > 0 && (await isAnyUndoneFrom(Math.min(...pending.map(Math.abs)))))
+    for (const row of listed) if (await showsUndone(row)) return 'lost';
   const lacksNames = (write.call !== undefined && read === null) || ![...present].every(isNamed);
   if (isGuarded && lacksNames && keys && (await isUndoneUpTo(claimed, offset))) return 'lost';
   for (const row of listed) if (!(await isBack(row))) return 'awaited';
