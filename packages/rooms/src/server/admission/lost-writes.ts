@@ -42,7 +42,7 @@ export interface Resent {
   authorize(): MaybePromise<Verdict>;
 }
 
-const NO_RECORD: Outcome = { offset: -1 };
+export const NO_RECORD: Outcome = { offset: -1 };
 
 const superseded = (since: string): Refused => ({
   errorName: 'Superseded',
@@ -76,14 +76,6 @@ export async function decideResent(it: Resent): Promise<Verdict> {
     if (error instanceof ServerOutdated) return OF_LATER_VERSION;
     throw error;
   }
-}
-
-/** An update of a set may repeat what the room had at some time, to keep it for a restore. That must not undo a deletion. */
-export async function decideRepetition(it: Resent, sinceMs: number): Promise<Verdict> {
-  const { sender, write } = it;
-  const isDeleted =
-    sinceMs <= ((await deletedMs(sender.services.logs, write, sender.author)) ?? -1);
-  return isDeleted ? NO_RECORD : it.authorize();
 }
 
 async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {

@@ -10,7 +10,8 @@ import { authorizeChange, type ChangeSender } from '../admission/authorize-chang
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
-import { claimOfResent, decideRepetition, decideResent } from '../admission/lost-writes.ts';
+import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { UNDONE } from '../admission/mutations/undone-calls.ts';
