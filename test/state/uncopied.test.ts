@@ -11,6 +11,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { Fates } from '../../packages/client/src/outbox/fates.ts';
 import { UNCOPIED_MAX } from '../../packages/client/src/outbox/uncopied.ts';
 import { Snapshots } from '../../packages/state/src/snapshots.ts';
+import { Absence } from '../../packages/state/src/tombstones.ts';
 import { OutboxSetup, text } from '../outbox/outbox-setup.ts';
 import { startMirroring } from '../support/mirroring-broker.ts';
 
@@ -243,6 +244,27 @@ it('a view drops sent records when the server has lost their topic', async () =>
   sender.reachable();
   await expect.poll(total.getSnapshot).toBe(0);
   expect((await sum()).total.getSnapshot()).toBe(0);
+});
+
+it('a view keeps its sent records when it has to read the copy again', async () => {
+  const { send, sum, untilCopied, pause } = await start();
+  await send(20);
+  await untilCopied();
+  pause(true);
+  await send(5);
+  const { total, shown } = await sum();
+  const spy = vi.spyOn(Absence.prototype, 'hidesDeletion').mockResolvedValueOnce(true);
+  onTestFinished(() => spy.mockRestore());
+  shown.length = 0;
+  // A further view makes the shared reader poll.
+  const other = await sum();
+  expect(Math.min(...shown)).toBeLessThan(20);
+  await expect.poll(() => [total.getSnapshot(), other.total.getSnapshot()]).toEqual([25, 25]);
+
+  pause(false);
+  await untilCopied();
+  await send(1);
+  await expect.poll(total.getSnapshot).toBe(26);
 });
 
 it('a view is ready without the sent records that the server has deleted before the copy could get them', async () => {

@@ -160,12 +160,15 @@ export class LayeredTopic<K, V> {
           if (bus.cluster.isMirrored?.(topic.name) !== true) await this.#ensureTopic();
         },
         received: (records) => this.#received(records),
-        restarted: () => {
+        restarted: (hasGap) => {
           this.#passedOn = [];
           this.#arrived.clear();
-          this.#missingEnds.clear();
           events.restarted();
-          events.unsentRemoved(this.unsent.removeStored(() => Infinity));
+          // After a gap the copy still gets the sent records, unless the outbox says that the server has lost them.
+          if (!hasGap || !isCopy) {
+            this.#missingEnds.clear();
+            events.unsentRemoved(this.unsent.removeStored(() => Infinity));
+          }
           events.changed();
         },
         caughtUp: (reached) => {

@@ -20,8 +20,8 @@ export interface FollowerEvents {
   opening(): Promise<unknown>;
   /** Records of one partition, in order. The next call follows when the promise resolves. */
   received(records: readonly ConsumerRecord[]): Promise<void> | void;
-  /** All earlier records are void. All records of the topic follow. */
-  restarted(): void;
+  /** As `restart` of `Follower`. */
+  restarted(hasGap: boolean): void;
   /** Everything was received that the log contained when it was opened, and all records before `reached`. */
   caughtUp(reached: (partition: number) => number): void;
   /** Whether `caughtUp` is to be called again as further records arrive. */
@@ -77,7 +77,7 @@ export class TopicFollower implements Follower {
   }
 
   opened(topicId: string): void {
-    if (this.#topicId !== undefined && this.#topicId !== topicId) this.restart();
+    if (this.#topicId !== undefined && this.#topicId !== topicId) this.restart(false);
     this.#topicId = topicId;
   }
 
@@ -101,10 +101,10 @@ export class TopicFollower implements Follower {
     this.#events.caughtUp(reached);
   }
 
-  restart(): void {
+  restart(hasGap: boolean): void {
     this.#topicId = undefined;
     this.#positions = [];
     this.#isCaughtUp = false;
-    this.#events.restarted();
+    this.#events.restarted(hasGap);
   }
 }

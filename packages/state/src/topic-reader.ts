@@ -24,8 +24,8 @@ export interface Follower {
   take(records: readonly ConsumerRecord[]): Promise<void>;
   /** The follower has everything that the log contained when it was opened, and all records before `reached`. */
   caughtUp(reached: (partition: number) => number): void;
-  /** All earlier records are void. All records of the topic follow. */
-  restart(): void;
+  /** All earlier records are void. All records of the topic follow. With `hasGap`, the log has only lost old records. */
+  restart(hasGap: boolean): void;
   /** The broker refuses to serve the topic, and the reader tries again later. Or the bus is closed. */
   failed(error: Error): void;
 }
@@ -96,7 +96,8 @@ export class TopicReader {
       try {
         await this.#follow();
       } catch (error) {
-        if (error instanceof LogTruncated || error instanceof NoOffset) this.#restart();
+        if (error instanceof LogTruncated || error instanceof NoOffset)
+          this.#restart(error instanceof NoOffset);
         else if (this.#round?.signal.aborted !== true) await this.#pause(error);
       } finally {
         this.#round = undefined;
@@ -129,11 +130,9 @@ export class TopicReader {
         const batch = await consumer.poll(signal, { waitMs });
         this.#refusals = 0;
         const next = batch?.records[0];
-        if (
-          this.#isOther(topicId, next, from) ||
-          (await this.#absence.hidesDeletion(batch, from))
-        ) {
-          this.#restart();
+        const isOther = this.#isOther(topicId, next, from);
+        if (isOther || (await this.#absence.hidesDeletion(batch, from))) {
+          this.#restart(!isOther);
           return;
         }
         if (batch !== undefined) await this.#take(batch.records, from);
@@ -212,9 +211,9 @@ export class TopicReader {
    * that were read. This happens when the log was truncated, when retention was faster than the reader, or when the
    * topic was created again.
    */
-  #restart(): void {
+  #restart(hasGap: boolean): void {
     this.#absence.forget();
-    for (const follower of this.#followers) follower.restart();
+    for (const follower of this.#followers) follower.restart(hasGap);
   }
 
   /** Waits before the next attempt. The client has already retried the failed request for a minute. */
