@@ -60,7 +60,7 @@ export interface PartitionReplicaOptions {
   readonly onReadFailed: (error: unknown) => void;
   /**
    * Makes the log start offset outlast a crash. If the first attempt fails, it calls `onFailed`, and resolves when a later
-   * one succeeds. It never rejects.
+   * one succeeds, unless a later call has taken its place. It never rejects.
    */
   readonly storeLogStart?: (onFailed: () => void) => Promise<void>;
   /** Absent in a broker without peers. */

@@ -56,7 +56,8 @@ export class ReplicaCheckpoints {
   readonly #ceilings = new Map<string, Offset>();
   #removals = 0;
   #waiting: { readonly removal: number; readonly done: () => void }[] = [];
-  readonly #awaitingLogStarts: (() => void)[] = [];
+  /** By log. */
+  readonly #awaitingLogStarts = new Map<string, () => void>();
   #timer: TimerHandle | undefined;
   /** Segments that were sealed since the recovery points were written. */
   #seals = 0;
@@ -81,7 +82,8 @@ export class ReplicaCheckpoints {
    */
   readonly writeLogStarts = coalesce(async () => {
     await this.#write(LOG_STARTS, this.#logStarts, (log) => log.logStartOffset);
-    for (const done of this.#awaitingLogStarts.splice(0)) done();
+    for (const done of this.#awaitingLogStarts.values()) done();
+    this.#awaitingLogStarts.clear();
   });
 
   readonly segmentSealed = (): void => {
@@ -120,9 +122,12 @@ export class ReplicaCheckpoints {
     };
   }
 
-  /** Call this after a write has failed. It resolves when a later one succeeds, such as the periodic one. */
-  whenLogStartsWritten(): Promise<void> {
-    return new Promise((resolve) => this.#awaitingLogStarts.push(resolve));
+  /**
+   * Call this after a write has failed. It resolves when a later one succeeds, such as the periodic one. Only the latest
+   * call for each log does, so that a disk that keeps failing fills no memory.
+   */
+  whenLogStartsWritten(topic: string, partition: number): Promise<void> {
+    return new Promise((resolve) => this.#awaitingLogStarts.set(idOf(topic, partition), resolve));
   }
 
   /** Keeps the values of a log that is closed and will be opened again. */

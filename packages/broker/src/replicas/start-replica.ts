@@ -56,7 +56,7 @@ export const startReplica = (
         const message = 'the start of a log is not stored, so a deletion of records has to wait';
         logger.error(message, { ...key, error });
         onFailed();
-        return options.checkpoints.whenLogStartsWritten();
+        return options.checkpoints.whenLogStartsWritten(topic.name, partition);
       }),
     ...(replication === undefined ? {} : { cluster: replication.cluster }),
     ...mirror,

@@ -21,10 +21,10 @@ it('confirms no deletion while a follower cannot store it, and goes on replicati
     }),
   );
   const write = async () => (await cluster.finish(produce(client, 'words', ['a', 'b']))).errorCode;
-  async function deleteFirst() {
+  async function deleteBefore(offset: number) {
     const { topics } = await cluster.finish(
       client.request(api.deleteRecords, 2, {
-        topics: [{ name: 'words', partitions: [{ partitionIndex: 0, offset: 1 }] }],
+        topics: [{ name: 'words', partitions: [{ partitionIndex: 0, offset }] }],
         timeoutMs: 3_000,
       }),
     );
@@ -32,11 +32,13 @@ it('confirms no deletion while a follower cannot store it, and goes on replicati
   }
   expect(await write()).toBe(ErrorCode.NONE);
 
-  cluster.member(2).disk.failNext('replace', 'failed', 0, 'log-start-offset-checkpoint');
-  expect(await deleteFirst()).toBe(ErrorCode.REQUEST_TIMED_OUT);
-  expect(await write()).toBe(ErrorCode.NONE);
+  for (const offset of [1, 2]) {
+    cluster.member(2).disk.failNext('replace', 'failed', 0, 'log-start-offset-checkpoint');
+    expect(await deleteBefore(offset)).toBe(ErrorCode.REQUEST_TIMED_OUT);
+    expect(await write()).toBe(ErrorCode.NONE);
+  }
 
   await cluster.advanceUntil(() => false, CHECKPOINT_INTERVAL_MS);
-  expect(await deleteFirst()).toBe(ErrorCode.NONE);
+  expect(await deleteBefore(2)).toBe(ErrorCode.NONE);
   await cluster.stop();
 });
