@@ -48,8 +48,8 @@ function groupTests(kafka: Kafka, start: () => Promise<Server>): void {
       throw new Error(`${mainClass} ${args.join(' ')} exited with ${code}:\n${stdout}${stderr}`);
     return stdout.toString();
   };
-  const produce = (topic: string, count: number): Promise<string> =>
-    tool(`${TOOLS}.VerifiableProducer`, '--topic', topic, '--max-messages', String(count));
+  const produce = (topic: string, count: number, ...args: string[]): Promise<string> =>
+    tool(`${TOOLS}.VerifiableProducer`, '--topic', topic, '--max-messages', String(count), ...args);
   const createTopic = (topic: string, partitions: number): Promise<string> =>
     tool(`${TOOLS}.TopicCommand`, '--create', '--topic', topic, '--partitions', String(partitions));
   const join = (mainClass: string, ...args: string[]): Member =>
@@ -104,7 +104,8 @@ function groupTests(kafka: Kafka, start: () => Promise<Server>): void {
     const workers = [1, 2, 3].map(() =>
       join(`${TOOLS}.VerifiableShareConsumer`, ...group, ...fromStart),
     );
-    await produce('jobs', 3_000);
+    // Without keys, Kafka's producer may put all records into one partition.
+    await produce('jobs', 3_000, '--repeating-keys', '100');
     await until(() => sum(workers.map((it) => it.acknowledged)) === 3_000);
     expect(await tool(SHARE_GROUPS, '--list')).toContain('workers');
     expect(await tool(SHARE_GROUPS, '--describe', '--group', 'workers', '--state')).toMatch(
