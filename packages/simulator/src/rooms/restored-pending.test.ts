@@ -285,6 +285,22 @@ describe('a write on a row that shows several pending writes', () => {
     },
   );
 
+  it.each([0, 1, 2, 3, 5, 8])(
+    'is refused if it is made %i microtasks into the prediction of a call',
+    async (ticks) => {
+      const { run, bob, shownTo, restore, hide } = await startShowing();
+      await hide();
+      await restore();
+      const rename = (title: string) => bob.room.update(tasks, 'a', { title });
+      for (let n = 0; n < 12; n++) await run(rename(`between ${n}`));
+      const call = bob.room.mutate(announce, 'news');
+      for (let n = 0; n < ticks; n++) await Promise.resolve();
+      await run(Promise.all([call, rename('previewed'), rename('again'), rename(SECRET)]));
+      await bob.comeBack(PATIENCE_MS);
+      expect(await shownTo('cat')).not.toContain(SECRET);
+    },
+  );
+
   it('is stored if only a write of another row is refused', async () => {
     const { run, bob, shownTo, restore, hide } = await startShowing();
     await hide();

@@ -2,6 +2,7 @@
  * The store of one view: the records that the session has sent, with the outbox's writes on top. Changes wait until
  * `advance` takes all of one moment. So a prediction or a schema may take its time, and no snapshot has half a change.
  */
+import { SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import { whenKnown, type MaybePromise } from '@odradek/client/maybe-promise';
 import type { RoomMessage } from '../api.ts';
 import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
@@ -80,7 +81,10 @@ export class RecordStore<V> {
     const below = { get: (id: string) => shown.entries.get(id)?.record };
     const written = this.#kind.run({ write } as Layer, below as Below);
     for (const [id, record] of written instanceof Promise ? [] : written) {
-      const { confirmed, writers = [] } = shown.entries.get(id) ?? {};
+      const { confirmed, writers: earlier = [] } = shown.entries.get(id) ?? {};
+      const writers = [{ write }, ...earlier];
+      // The latest stay, and the first.
+      writers.splice(SEEN_WRITES_MAX, writers.length - SEEN_WRITES_MAX - 1);
       const entry = this.#entryOf(shown, id, confirmed, record, writers);
       if (!(entry instanceof Promise)) table.set(id, entry);
     }

@@ -11,7 +11,7 @@ export interface Entry<V = unknown> {
   /** Undefined if there is no record, or it does not fit the topic. */
   readonly message: RoomMessage<V> | undefined;
   readonly isPending: boolean;
-  /** A result of `writersOf`. It lacks the writes that are only previewed. */
+  /** As a result of `writersOf`, also with the writes that are only previewed. */
   readonly writers?: readonly { readonly write: StoredWrite }[] | undefined;
   /** Orders the messages. */
   readonly place: number;
