@@ -267,6 +267,19 @@ it('a view keeps its sent records when it has to read the copy again', async () 
   await expect.poll(total.getSnapshot).toBe(26);
 });
 
+it('a view drops sent records when the copy gets another topic of the same name', async () => {
+  const { admin, send, sum, untilCopied, pause } = await start();
+  await send(20);
+  await untilCopied();
+  pause(true);
+  await send(5);
+  const { total } = await sum();
+  await admin.deleteTopic(sales.name);
+  await admin.createTopic({ name: sales.name, partitions: 1 });
+  pause(false);
+  await expect.poll(total.getSnapshot).toBe(0);
+});
+
 it('a view is ready without the sent records that the server has deleted before the copy could get them', async () => {
   const { admin, send, load, pause } = await start();
   pause(true);

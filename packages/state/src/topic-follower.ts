@@ -102,7 +102,8 @@ export class TopicFollower implements Follower {
   }
 
   restart(hasGap: boolean): void {
-    this.#topicId = undefined;
+    // What looks like a gap may be another topic of the same name, which `opened` finds out.
+    if (!hasGap) this.#topicId = undefined;
     this.#positions = [];
     this.#isCaughtUp = false;
     this.#events.restarted(hasGap);
