@@ -185,22 +185,57 @@ describe('after the storage was cleared', () => {
     },
   );
 
-  it('a refused copy is stored by `resume`, and outlasts a restore', async () => {
-    const { server, restore, browser, tab } = await startWithText();
-    server.readers.add('ada');
+  it.each(['at the first error', 'before the rows are read', 'when all is loaded'])(
+    'a refused copy outlasts a restore in a room that was once deleted, if `resume` is called %s',
+    async (when) => {
+      const { server, backUp, restore } = await startWithBackup();
+      const bob = await server.open('bob');
+      bob.text.insert(0, 'old');
+      await bob.provider.flush();
+      await bob.provider.destroy();
+      await server.broker.room('note').delete();
+      const browser = await startBrowser(server, 'ada');
+      const tab = await browser.open();
+      await tab.type('saved');
+      await tab.provider.flush();
+      await backUp();
+      tab.front.resume();
+      await tab.type(' lost');
+      await tab.provider.flush();
+      server.readers.add('ada');
+      await tab.clearStorage();
+      await tab.type(' refused');
+      await expect(tab.provider.flush()).rejects.toThrow('read only');
+      await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
+      await tab.kill();
+      server.readers.clear();
+
+      const next = await browser.open();
+      await next.provider.destroy();
+      next.front.room('note').leave();
+      const provider = new RoomProvider(next.front.room('note'), notes);
+      const resumeSoon = () => queueMicrotask(() => provider.resume());
+      const isWhole = () => provider.doc.getText().toString() === 'saved lost refused';
+      if (when === 'at the first error')
+        provider.subscribe(() => provider.getSnapshot().error && resumeSoon());
+      else if (when === 'before the rows are read')
+        provider.doc.on('update', () => isWhole() && resumeSoon());
+      await expect.poll(() => provider.getSnapshot().isReady && isWhole()).toBe(true);
+      await expect.poll(() => (provider.resume(), next.front.getSnapshot().refused)).toBe(0);
+      await sent(next);
+      await next.kill();
+      await restore();
+      await expectText(server, browser, 'saved lost refused');
+    },
+  );
+
+  it('a copy that the storage has failed is reported without any edit', async () => {
+    const { tab } = await startWithText();
+    watchCopies(tab, STORAGE_FAILED);
     await tab.clearStorage();
-    await tab.type(' refused');
-    await expect(tab.provider.flush()).rejects.toThrow('read only');
-    await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
-    await tab.kill();
-    server.readers.clear();
-    const next = await browser.open();
-    await expect.poll(() => next.text.toString()).toBe('saved lost refused');
-    next.provider.resume();
-    await next.provider.flush();
-    await next.kill();
-    await restore();
-    await expectText(server, browser, 'saved lost refused');
+    await joined(tab);
+    await pause(tab);
+    await expect.poll(() => tab.errors).toEqual(['StorageCleared', 'CopyNotKept']);
   });
 
   it.each([

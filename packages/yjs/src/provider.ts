@@ -67,6 +67,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly #movedNames = new Set<string>();
   readonly #presence: RoomAwareness;
   readonly #gaps: GapWatch;
+  readonly #storage: StorageWatch;
   readonly #copy: SpareCopy;
   readonly #listeners = new Set<() => void>();
   readonly #unsubscribe: readonly (() => void)[];
@@ -103,12 +104,13 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const random = new Y.Doc().clientID;
     this.#writer = new RowWriter(room, topic, random);
     const storage = new StorageWatch(room, topic);
+    this.#storage = storage;
     const title = `the document ${topic.name} of the room ${room.name}`;
-    const onAbandoned = (cause: string): void => {
+    const onNotKept = (cause: string): void => {
       const reason = `this browser's storage was cleared, and has got no new copy of ${title}: ${cause}. Edits go on, but a restore of the server may lose earlier text`;
       this.#host.report(new DocumentError('CopyNotKept', reason));
     };
-    this.#copy = new SpareCopy({ ...this.#parts, doc, storage, random, onAbandoned });
+    this.#copy = new SpareCopy({ ...this.#parts, doc, storage, random, onNotKept });
     this.#sender = new EditSender(this.#writer, this.#host.clock, {
       onAccepted: () => this.#accepted(),
       onFailed: (error) => this.#writeFailed(error),
@@ -163,7 +165,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     if (this.#isEnded) return;
     this.#failure = undefined;
     if (this.#refused.isEmpty) return this.#compare();
-    this.#sender.watch(this.#refused.writeAgain(this.#writer, this.#copy.lastStoredMs));
+    this.#copy.resumed();
+    this.#sender.watch(this.#refused.writeAgain(this.#writer, this.#storage.refusedCopyMs()));
     this.#copyIfDue();
     this.#changed();
     void this.#compareStored();
@@ -352,7 +355,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   /** Only the rows tell which of them are free. */
   #moveCrowdedOut(): void {
     if (!this.#isReady || this.#crowdedOut.isEmpty) return;
-    this.#sender.watch(this.#crowdedOut.writeAgain(this.#writer, this.#copy.lastStoredMs));
+    this.#sender.watch(this.#crowdedOut.writeAgain(this.#writer, this.#storage.refusedCopyMs()));
     this.#changed();
   }
 

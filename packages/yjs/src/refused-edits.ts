@@ -31,7 +31,7 @@ export class RefusedEdits {
    * Not into the same rows, which may have become full. The refused writes go only when the new ones are stored.
    * `copiedMs` is as in `addPieces`.
    */
-  async writeAgain(writer: RowWriter, copiedMs: number): Promise<RoomWrite[]> {
+  async writeAgain(writer: RowWriter, copiedMs: number | undefined): Promise<RoomWrite[]> {
     const refused = this.#take();
     const fields = refused.flatMap((write) => Object.entries(fieldsOf(write)));
     writer.leaveRow();

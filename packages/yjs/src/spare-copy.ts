@@ -15,6 +15,7 @@ import type { Fields } from './topic.ts';
 /** As Base64, a much larger copy would push its own beginning out of the 16 MiB of kept writes. */
 const COPY_BYTES_MAX = 8 * 2 ** 20;
 const ATTEMPTS_MAX = 3;
+const UNSTORED = 'the storage cannot take it';
 /** In this time the rows tell of a deletion. Tabs wait for different times, so that one copy serves them all. */
 const PAUSE_MS_MIN = 1000;
 const PAUSE_MS_SPREAD = 4000;
@@ -31,7 +32,8 @@ export interface SpareCopyParts {
   readonly storage: StorageWatch;
   /** A positive integer that differs between tabs. */
   readonly random: number;
-  readonly onAbandoned: (reason: string) => void;
+  /** It is called at most once for each clearing. */
+  readonly onNotKept: (reason: string) => void;
 }
 
 const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
@@ -66,6 +68,9 @@ export class SpareCopy {
   #copiedAt = Infinity;
   /** The pieces of copies that stay in the outbox behind refused changes. */
   #refused: RefusedWrite[] = [];
+  /** When refused changes were last written again. A new provider may hear of their copy only after that. */
+  #resumedMs = -Infinity;
+  #hasReported = false;
 
   constructor(parts: SpareCopyParts) {
     this.#parts = parts;
@@ -76,11 +81,6 @@ export class SpareCopy {
     return this.#state === 'due' || this.#state === 'dueWithChange';
   }
 
-  /** The time by which the server decides whether a refused copy may be written again. With 0, any deletion prevents that. */
-  get lastStoredMs(): number {
-    return this.#lastStored?.timestampMs ?? 0;
-  }
-
   /** Whether the document has got an unsent copy of a document that the server has deleted since. */
   get isOfDeleted(): boolean {
     return this.#parts.rows.deletedAt() > this.#copiedAt;
@@ -89,6 +89,7 @@ export class SpareCopy {
   storageCleared(): void {
     this.#state = 'due';
     this.#attempts = 0;
+    this.#hasReported = false;
     this.#needed = Y.decodeStateVector(Y.encodeStateVector(this.#parts.doc));
     this.check(false);
   }
@@ -159,17 +160,23 @@ export class SpareCopy {
     const offset = offsetOfCopy(name);
     if (write.key === CLAIMS || this.#parts.rows.deletedAt() > offset) return true;
     const isOverQuota = write.errorName === OVER_QUOTA;
-    if (hasRefusedChanges && !isOverQuota) {
+    const isOwn = this.#pieces.some((piece) => piece.name === name);
+    const isOfMerge = offset === Infinity && !isOwn;
+    const isOfResumed = !isOfMerge && !isOwn && write.record.timestampMs <= this.#resumedMs;
+    if ((hasRefusedChanges || isOfResumed) && !isOverQuota) {
       this.#copiedAt = Math.min(this.#copiedAt, offset);
       if (this.#refused[0]?.isKept() === false) this.#refused = [];
       this.#refused.push(write);
       return false;
     }
-    const isOfMerge = offset === Infinity && !this.#pieces.some((piece) => piece.name === name);
     if (isOfMerge) return true;
     if (isOverQuota) this.#abandon('a quota has no space for it');
     else this.#failed(write.reason);
     return true;
+  }
+
+  resumed(): void {
+    this.#resumedMs = this.#parts.clock.wallTimeMs();
   }
 
   /** Removes the copies of a deleted document. If that fails, the next provider sees them, and stops as this one has. */
@@ -197,9 +204,14 @@ export class SpareCopy {
   }
 
   #abandon(reason: string): void {
-    if (this.#state === 'abandoned') return;
     this.#state = 'abandoned';
-    this.#parts.onAbandoned(reason);
+    this.#report(reason);
+  }
+
+  #report(reason: string): void {
+    if (this.#hasReported) return;
+    this.#hasReported = true;
+    this.#parts.onNotKept(reason);
   }
 
   /** Like a merge, a whole copy replaces the entries. A part of one would take up the quota for good. */
@@ -212,7 +224,11 @@ export class SpareCopy {
     const { writer } = this.#parts;
     const [ofClaim, ...outcomes] = await Promise.all([claim, ...writes].map(outcomeOf));
     const isUnstored = outcomes.includes('unstored');
-    if (isUnstored) this.#failed('the storage cannot take it');
+    if (isUnstored) {
+      // The next attempt needs an edit, which may never come.
+      this.#report(UNSTORED);
+      this.#failed(UNSTORED);
+    }
     if (outcomes.every((outcome) => outcome === 'sent'))
       await writer.removePieces(this.#shown(replaced.flatMap((entry) => entry.pieces)));
     else if (isUnstored || outcomes.includes(OVER_QUOTA))

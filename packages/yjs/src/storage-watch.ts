@@ -61,9 +61,21 @@ export class StorageWatch {
     });
   }
 
+  /** The time with which the first refused copy was written, see `addCopy`. */
+  refusedCopyMs(): number | undefined {
+    for (const { origin } of this.#refused()) {
+      const [, time] = /^\[(\d+)]$/.exec(`${origin}`) ?? [];
+      if (time !== undefined) return Number(time);
+    }
+    return undefined;
+  }
+
   #hasRefused(): boolean {
-    for (const { room, topic } of this.#outbox.refused.values())
-      if (room === this.#lane.room && topic === this.#lane.topic) return true;
-    return false;
+    return this.#refused().next().done !== true;
+  }
+
+  *#refused(): Generator<{ readonly origin?: unknown }, void> {
+    for (const write of this.#outbox.refused.values())
+      if (write.room === this.#lane.room && write.topic === this.#lane.topic) yield write;
   }
 }
