@@ -3,6 +3,7 @@ import type { Store } from '@odradek/rooms/client';
 import { query, type Room } from '@odradek/rooms';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { checkAndFloorRows } from '../../packages/rooms/src/client/front/queries/floored-rows.ts';
+import { floorsOf } from '../../packages/rooms/src/client/front/queries/floors.ts';
 import { withRowsCheck } from '../../packages/rooms/src/client/front/rows.ts';
 import { backUp } from '../../packages/simulator/src/testing/backups.ts';
 import { ClientPage, watched } from '../../packages/simulator/src/testing/client-page.ts';
@@ -19,8 +20,8 @@ const KINDS: Record<string, (room: Room) => Store<Shown>> = {
   'a timeline': (room) => room.timeline(notes),
   rows: (room) => room.rows(cards),
   'rows without the code of queries': (room) => {
-    withRowsCheck(undefined as never, undefined);
-    onTestFinished(() => withRowsCheck(checkAndFloorRows, undefined));
+    withRowsCheck(undefined as never, undefined as never, undefined);
+    onTestFinished(() => withRowsCheck(checkAndFloorRows, floorsOf, undefined));
     return room.rows(cards);
   },
   'a query': (room) => query(room, cards, { limit: 9 }),

@@ -2,6 +2,7 @@
 import { defineApp, preloadedRows, topic } from '@odradek/rooms/strict';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { checkAndFloorRows } from '../../packages/rooms/src/client/front/queries/floored-rows.ts';
+import { floorsOf } from '../../packages/rooms/src/client/front/queries/floors.ts';
 import { withRowsCheck } from '../../packages/rooms/src/client/front/rows.ts';
 import { backUp } from '../../packages/simulator/src/testing/backups.ts';
 import { ClientPage, watched } from '../../packages/simulator/src/testing/client-page.ts';
@@ -78,13 +79,36 @@ async function start(hidden?: Set<string>) {
 
 type Device = Awaited<ReturnType<typeof start>>;
 
-afterEach(() => withRowsCheck(checkAndFloorRows, undefined));
+afterEach(() => withRowsCheck(checkAndFloorRows, floorsOf, undefined));
 
 describe('without the code of queries', () => {
   const hidden = new Set<string>();
   beforeEach(() => {
     hidden.clear();
-    withRowsCheck(undefined as never, undefined);
+    withRowsCheck(undefined as never, undefined as never, undefined);
+  });
+
+  it('does not show the row from before a write that the outbox has forgotten', async () => {
+    const device = await start();
+    const { page, room, server, world } = device;
+    const before = await device.open();
+    // The write waits for the storage until the rows are closed.
+    const { transact } = page.storage;
+    page.storage.transact = (...args) => world.scheduler.sleep(2000).then(() => transact(...args));
+    const stored = room.publish(jobs, { key: 'b', value: 4 });
+    await world.until(() => textOf(before()) === 'a1,b4');
+    await device.close(before);
+    page.storage.transact = transact;
+    await world.result(stored.then((write) => write.settled()));
+    await world.result(server().room(name).publish(jobs, { key: 'b', value: null }));
+    // The outbox asks for deleted rows after a deletion of its own.
+    await world.result(room.publish(jobs, { key: 'z', value: null }));
+    await world.wait(8000);
+    page.setOffline(true);
+    const shown = await device.open();
+    expect(renders(shown)).toEqual([]);
+    page.setOffline(false);
+    await world.until(() => textOf(shown()) === 'a1');
   });
 
   const CHANGES: Record<string, (device: Device) => Promise<unknown>> = {
@@ -164,7 +188,7 @@ describe('without the code of queries', () => {
 
 describe.each([true, false])('with the code of queries: %s', (hasQueries) => {
   it('does not show the row that an accepted write has replaced when a restore strips it', async () => {
-    if (!hasQueries) withRowsCheck(undefined as never, undefined);
+    if (!hasQueries) withRowsCheck(undefined as never, undefined as never, undefined);
     const device = await start();
     const { page, world } = device;
     const restore = await backUp(world);

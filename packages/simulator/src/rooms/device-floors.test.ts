@@ -206,6 +206,32 @@ it('does not predict an accepted write that a later one has replaced', async () 
   expect(renders(await device.open()).join()).not.toContain('b4');
 });
 
+describe.each([
+  ['a query', first(9)],
+  ['all rows', undefined],
+])('after the outbox has forgotten a write whose row was deleted, %s', (_, options) => {
+  it.each(['write', 'call'])('must not show the row from before that %s', async (kind) => {
+    const device = await start();
+    const { page, room, world } = device;
+    const before = await device.open(options);
+    const deliver = device.holdAnswers();
+    await world.result(
+      kind === 'call' ? room.mutate(add, 'b') : room.publish(jobs, { key: 'b', value: { n: 12 } }),
+    );
+    await world.until(() => textOf(before()).includes('b12'));
+    await device.close(before);
+    // The rows under a query stay in use for longer than the query.
+    await world.wait(3000);
+    await deliver();
+    await device.set('b', null);
+    // The outbox asks for deleted rows after a deletion of its own.
+    await world.result(room.publish(jobs, { key: 'z', value: null }));
+    await world.wait(8000);
+    page.setOffline(true);
+    expect(renders(await device.open(options))).toEqual(['a1,c3']);
+  });
+});
+
 it('shows a call as pending until it knows that the server has refused it', async () => {
   const device = await start();
   const { page, world } = device;

@@ -37,6 +37,8 @@ export class OutboxMirror {
   delays: readonly Delay[] = [];
   readonly lanes = new Lanes();
   readonly unstored = new UnstoredWrites(this.lanes);
+  /** By sequence number. Each is called if the outbox forgets that accepted write while views may still need it. */
+  readonly onForgotten = new Map<number, (write: StoredWrite, offset: number) => void>();
   readonly #listener: MirrorListener;
   readonly #writes = new Map<number, StoredWrite>();
   /** The pending writes that the session knows, in their order, and those that it does not know yet. */
@@ -95,8 +97,14 @@ export class OutboxMirror {
         this.#hide(write);
       else this.#set(write, this.#pending);
     const missing = isFirst ? [...this.#writes.keys()].filter((it) => !kept.has(it)) : removed;
-    for (const gone of missing)
-      if (gone <= sequence) this.#remove(gone, cancelled?.includes(gone) ? CANCELLED : 'unknown');
+    for (const gone of missing) {
+      if (gone > sequence) continue;
+      const write = this.#writes.get(gone);
+      if (write?.body && write.outcome?.state === 'sent')
+        this.onForgotten.get(gone)?.(write, write.outcome.offset);
+      this.onForgotten.delete(gone);
+      this.#remove(gone, cancelled?.includes(gone) ? CANCELLED : 'unknown');
+    }
     this.#sequence = sequence;
     this.#changed();
   }

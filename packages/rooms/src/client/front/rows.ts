@@ -17,6 +17,7 @@ import {
   type Holdings,
   type Predictor,
 } from './messages.ts';
+import type { floorsOf } from './queries/floors.ts';
 import { lazyRowsOf, rowsSnapshotOf } from './row-map.ts';
 import { seenLiveAtOf, type SeenRows } from './shown-offsets.ts';
 import { strippedWrites } from './stripped-writes.ts';
@@ -36,15 +37,36 @@ export type RowsCheck = (
 };
 
 let checkRows: RowsCheck | undefined;
+let floorsIn: typeof floorsOf | undefined;
 
 /**
  * Only the answers to queries can disprove stored rows. So the check comes with the queries, and other pages do not download it.
  * It is set once, when their code is loaded. A room or a topic could only get it from a call of `query`, but answers of an earlier
  * visit can disprove the rows of a store that opens before that call.
  */
-export function withRowsCheck<T>(check: RowsCheck, user: T): T {
+export function withRowsCheck<T>(check: RowsCheck, floors: typeof floorsOf, user: T): T {
   checkRows = check;
+  floorsIn = floors;
   return user;
+}
+
+/**
+ * For a write that a closing store still predicts. The next store predicts it again on top of the stored rows, unless the outbox has
+ * forgotten it by then, as it does when its row is deleted. From then on, the tab must not show the rows that it has replaced.
+ */
+function guardReplaced(room: RoomContext, topic: AnyTopic, { write, written }: Layer): void {
+  const { sequence, timestampMs, key } = write;
+  const { mirror, shownOffsets } = room;
+  const floors = floorsIn?.(room, topic);
+  if (key === null) floors?.notePrediction(sequence, [...written.keys()]);
+  mirror.onForgotten.set(sequence, (forgotten, offset) => {
+    // A write that was not stored yet may have lost its number to that of another tab.
+    if (forgotten.timestampMs !== timestampMs) return;
+    const seen = shownOffsets.rowsOf(forgotten);
+    if (floors) floors.noteAccepted(forgotten, offset);
+    else if (offset > seen.seenOffset)
+      shownOffsets.setRows(forgotten, { seenOffset: offset, restoredAt: seen.restoredAt });
+  });
 }
 
 export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
@@ -201,6 +223,11 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
         release();
       },
     };
+  }
+
+  protected override deactivate(): void {
+    for (const layer of this.store.layers.scan()) guardReplaced(this.room, this.topic, layer);
+    super.deactivate();
   }
 
   protected apply({ change, isReady, failure }: CopyUpdate): void {

@@ -5,7 +5,7 @@
  * have no values of rows.
  */
 import type { CopyChange } from '../../link.ts';
-import { laneKeyOf, type CopiedRecord } from '../../storage/format.ts';
+import { laneKeyOf, type CopiedRecord, type StoredWrite } from '../../storage/format.ts';
 import type { RoomContext } from '../lazy-store.ts';
 import { isOfOtherHistory, type Reached, type Standing } from '../../undone.ts';
 import type { AnyTopic } from '../messages.ts';
@@ -136,6 +136,12 @@ export class Floors {
     const { predicted } = this;
     if (keys.length > 0) predicted.set(sequence, keys);
     if (predicted.size > PREDICTIONS_MAX) predicted.delete(predicted.keys().next().value!);
+  }
+
+  /** The versions in front of this write are outdated. A call has the offset of its last record. */
+  noteAccepted({ key, sequence }: StoredWrite, offset: number): void {
+    const keys = key === null ? (this.predicted.get(sequence) ?? []) : [key];
+    for (const it of keys) this.outdate(it, offset - keys.length, offset - 1);
   }
 
   noteLive(atMs: number): void {

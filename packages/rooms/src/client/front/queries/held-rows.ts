@@ -25,6 +25,7 @@ import type { Wanted } from '../wants.ts';
 import { Answers } from './answers.ts';
 import { covers, isSettled, sinceOf, type Known } from './coverage.ts';
 import { checkAndFloorRows } from './floored-rows.ts';
+import { floorsOf } from './floors.ts';
 import { LastPredictions } from './last-predictions.ts';
 import type { LocalIndex } from './local-index.ts';
 import { LocalIndexes } from './local-indexes.ts';
@@ -269,5 +270,5 @@ function rowsOf(room: Room, of: AnyTopic): HeldRows {
 
 export const heldRowsOf: typeof rowsOf = /*@__PURE__*/ withRowCopy(
   OfferingCopy,
-  /*@__PURE__*/ withRowsCheck(checkAndFloorRows, rowsOf),
+  /*@__PURE__*/ withRowsCheck(checkAndFloorRows, floorsOf, rowsOf),
 );
