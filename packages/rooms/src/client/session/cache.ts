@@ -390,6 +390,7 @@ export class Cache {
       const { steps } = copy;
       this.#saving.request();
       if (head && steps.length === 0) {
+        if (this.#awaitsAnswers(key)) continue;
         this.#unsaved.set(key, undefined);
         const joined = copy.mayJoinSet ? this.sets.join(head) : undefined;
         if (joined) joined.holder.copy = copy;
@@ -411,6 +412,14 @@ export class Cache {
       steps.shift();
       if (this.sets.shares.has(key)) this.#evict();
     }
+  }
+
+  /** The stored head of a topic vouches for its other stored copies (`heardOffsetOf`), so a crash must not leave it ahead of them. */
+  #awaitsAnswers(key: string): boolean {
+    return (
+      key.endsWith('?') &&
+      [...this.#unsaved.keys()].some((it) => it !== key && (it + '?').startsWith(key))
+    );
   }
 
   async #workOn(set: RowSet): Promise<void> {

@@ -228,6 +228,11 @@ export class Answer {
     return this.known.loading.completeAtMs !== undefined && !this.latest!.isReady;
   }
 
+  /** Whether `rows` lacks stored rows that the check has found to be outdated. */
+  get hasWithheld(): boolean {
+    return this.#withheld.size > 0;
+  }
+
   /** Whether the next `take` brings stored rows up to date. */
   get hasCaughtUp(): boolean {
     return this.known.loading.completeAtMs !== undefined && this.#isLive && this.rank < Infinity;

@@ -83,7 +83,7 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
   /** Whether the tab has a row in another version than this answer has had at its own time. Other answers may have brought it. */
   #differsFrom({ span }: Known, changes: readonly (readonly [string, ...unknown[]])[]): boolean {
     const { held, selection } = this;
-    const { rows } = held.answers.all.get(nameOf(held.described.name, selection))!;
+    const { rows, hasWithheld } = held.answers.all.get(nameOf(held.described.name, selection))!;
     const isOther = (key: string): boolean => {
       if (key === SUMMARY_KEY || tableOfKey(key) !== selection.table) return false;
       const row = held.table.entries.get(key)?.confirmed;
@@ -94,7 +94,7 @@ class TableRows<V> extends SelectionStore<V, Shown<V>> implements Rows<V> {
         ? this.#compared.differs || changes.some(([key]) => isOther(key))
         : [...held.table.ids(), ...rows.keys()].some(isOther);
     this.#compared = { span, differs };
-    return differs;
+    return differs || hasWithheld;
   }
 
   protected override snapshot(): RowsSnapshot<V> {
