@@ -1,11 +1,12 @@
 /** Tests tabs that differ in their tokens, their servers or their users. */
 import type { IncomingMessage } from 'node:http';
-import type { Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { BrowserContext, Page } from 'playwright-core';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { serveSite } from '../../scripts/first-record/site.mjs';
 import { patientContext } from '../support/patient-context.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { until } from '../support/until.ts';
+import { tokenOf } from './devices/stage.ts';
 import { INSTALLED, SOURCES, call, startRoomsSite, type RoomsSite } from '../page/rooms-site.ts';
 
 const browser = sharedChromium();
@@ -68,6 +69,84 @@ it('a tab that has opened offline closes its rooms if its token leads to another
   await call(renewed, 'publish', 'renewed');
   await until(async () => (await site.stored('tokens')) === 'renewed');
   expect(await call(leader, 'status')).toMatchObject({ connection: 'online' });
+});
+
+describe('with a JSON Web Token in the url, and without the option `user`', () => {
+  afterEach(() => {
+    site.login.id = 'ann';
+    site.setOnline(true);
+  });
+
+  async function openAs(context: BrowserContext, user: string, room: string): Promise<Page> {
+    site.login.id = user;
+    const tab = await site.visit(context, 'app');
+    await tab.evaluate(`app.open(undefined, '${room}', { url: '/bus?token=${tokenOf(user)}' })`);
+    return tab;
+  }
+
+  it("another user gets a storage of their own at once, and sees nothing of the last one's", async () => {
+    await using context = await patientContext(browser);
+    const ann = await openAs(context, 'ann', 'subjects');
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+    site.setOnline(false);
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'offline' });
+    await call(ann, 'publish', 'of ann');
+    await ann.close();
+    site.setOnline(true);
+
+    const bob = await openAs(context, 'bob', 'subjects');
+    expect(await call(bob, 'status')).toMatchObject({ pending: 0, isDurable: true });
+    await call(bob, 'publish', 'of bob');
+    await expect.poll(() => call(bob, 'shown')).toBe('of bob');
+    await bob.close();
+    await openAs(context, 'ann', 'subjects');
+    await expect.poll(() => site.stored('subjects')).toBe('of bob,of ann');
+  });
+
+  it.each(['a first visit', 'a cleared storage'])(
+    'what is written offline after %s is neither shown to another user nor sent for them',
+    async (when) => {
+      const room = when.replaceAll(' ', '-');
+      await using context = await patientContext(browser);
+      site.setOnline(when === 'a cleared storage');
+      const ann = await openAs(context, 'ann', room);
+      if (when === 'a cleared storage') {
+        await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+        site.setOnline(false);
+        await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'offline' });
+        const devtools = await context.newCDPSession(ann);
+        const { origin } = site.files;
+        await devtools.send('Storage.clearDataForOrigin', { origin, storageTypes: 'indexeddb' });
+      }
+      // The first write after a clearing may be rejected.
+      await expect.poll(() => call(ann, 'publish', 'of ann').then(() => 'stored')).toBe('stored');
+      await expect.poll(() => call(ann, 'status')).toMatchObject({ pending: 1 });
+      await ann.close();
+
+      const bob = await openAs(context, 'bob', room);
+      expect(await call(bob, 'status')).toMatchObject({ pending: 0, isDurable: false });
+      site.setOnline(true);
+      await bob.evaluate('app.opened.resume()');
+      await expect
+        .poll(() => call(bob, 'status'))
+        .toMatchObject({ connection: expect.stringMatching(/online|closed/) });
+      expect([await call(bob, 'shown'), await site.stored(room)]).toEqual(['', '']);
+      await bob.close();
+
+      // If Bob has become the browser's user, the first opening ends when the server names Ann.
+      await expect
+        .poll(async () => {
+          const tab = await openAs(context, 'ann', room);
+          await until(async () =>
+            /online|closed/.test((await call<{ connection: string }>(tab, 'status')).connection),
+          );
+          await tab.evaluate('app.opened.flush().catch(() => {})');
+          await tab.close();
+          return site.stored(room);
+        })
+        .toBe('of ann');
+    },
+  );
 });
 
 it('a tab leaves the lead to one of an earlier release only while it has no token', async () => {

@@ -28,6 +28,21 @@ it('passes the contract, and leaves no file', async () => {
   expect(readdirSync(folder)).toEqual([]);
 });
 
+it('opens the storage of the user whom the token in the url names', async () => {
+  const options = optionsIn();
+  const urlOf = (user: string) => `${options.url}?token=${tokenOf(user)}`;
+  for (const user of ['ann', 'bob', 'ann']) {
+    await using rooms = await open({ ...options, url: urlOf(user) });
+    expect([undefined, user]).toContain(rooms.getSnapshot().user?.id);
+    await expect
+      .poll(rooms.getSnapshot)
+      .toMatchObject({ connection: 'online', user: { id: user } });
+  }
+  await expect(open({ ...options, user: 'ann', url: urlOf('bob') })).rejects.toThrow(
+    'another user has signed in',
+  );
+});
+
 it('takes no write after its folder was deleted', async () => {
   const folder = stage.folder();
   await using rooms = await open({ ...optionsIn(folder), user: 'ann' });

@@ -35,7 +35,8 @@ export function useStage(): Stage {
     top = mkdtempSync(join(tmpdir(), 'odradek-devices-'));
     const app = teamApp({
       authenticate(request) {
-        const given = request.headers.get('authorization') ?? request.headers.get('cookie');
+        const given =
+          request.headers.get('authorization') ?? request.headers.get('cookie') ?? request.url;
         const id = ['ann', 'bob'].find((each) => given?.endsWith(tokenOf(each)));
         return id === undefined ? undefined : { id };
       },

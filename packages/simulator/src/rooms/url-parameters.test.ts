@@ -44,6 +44,7 @@ async function start(isOtherNew = false) {
       address,
       clock: cluster.host.clock,
       dial,
+      credentials: async () => page.user,
       onConfirmed,
       isShared: async () => hasOtherTab,
     };
@@ -334,6 +335,37 @@ it('keeps its data from the app of a token with other claims', async () => {
   await visit(own);
   expect(await outcome()).toEqual({ sent: [own], refused: [] });
 });
+
+it.each([
+  ['another subject', queryWith({ sub: 'bob' }), false],
+  ['no claims, beside another tab', 'token=opaque', true],
+])('shows no data online at the token of another user with %s', async (_, query, hasOtherTab) => {
+  const { page, visit, open } = await start();
+  await visit(queryWith({}));
+  expect((await open(query, hasOtherTab)).reason).toBeUndefined();
+  page.user = 'bob';
+  expect((await open(query, hasOtherTab)).reason).toContain('is not known to be the same');
+});
+
+it.each([{ aud: 'blog' }, { sub: 'bob' }])(
+  'keeps the writes of a first visit without a server from a token with %o',
+  async (claims) => {
+    const { network, visit, open, outcome } = await start();
+    const own = queryWith({});
+    network.isUp = false;
+    await visit(queryWith(claims));
+    const first = await open(own);
+    expect(first.reason).toBeUndefined();
+    await first.lead();
+    await first.write();
+    const stranger = async () => (await open(queryWith(claims))).reason;
+    expect(await stranger()).toContain('is not known to be the same');
+    network.isUp = true;
+    expect(await stranger()).toContain('is not known to be the same');
+    await visit(queryWith({ exp: 2 }));
+    expect(await outcome()).toEqual({ sent: [own], refused: [] });
+  },
+);
 
 it('leaves its storage to a new app whose token differs only in the user', async () => {
   const { visit, open, createOther } = await start(true);

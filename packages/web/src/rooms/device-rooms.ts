@@ -76,9 +76,9 @@ class DeviceRooms extends PageRooms {
     adapter: StorageAdapter,
     options: OpenRoomsOptions,
     own?: OwnDial,
+    mayRepeat = options.user === undefined,
   ): Promise<DeviceRooms> {
     const host = hostOf(options, own);
-    const claim = claimOf(host);
     const register = await StoredRegister.open(options.name, adapter);
     let storage: ClosableStorage | undefined;
     let files: AdapterFiles | undefined;
@@ -98,8 +98,10 @@ class DeviceRooms extends PageRooms {
       const who = { ...options, register };
       const chosen = await openStore(who);
       storage = await adapter.open(chosen.store.storageName);
+      guard = new UserGuard(who, chosen);
+      const claim = claimOf(host, guard);
       await assertOwnApp(storage, claim);
-      const data = new UserData((guard = new UserGuard(who, chosen)));
+      const data = new UserData(guard);
       files = new AdapterFiles(adapter, chosen.store.storageName, storage);
       const home = { storage: files, fetch: own?.fetch };
       const opened = (rooms = new DeviceRooms(options, data, storage, host, claim, home));
@@ -118,6 +120,9 @@ class DeviceRooms extends PageRooms {
       return opened;
     } catch (error) {
       await (rooms?.stop() ?? release()).catch(() => {});
+      // The token is that of another user, whose storage is chosen now.
+      if (mayRepeat && !rooms && guard?.lockout?.reason === 'otherUser')
+        return DeviceRooms.openIn(adapter, options, own, false);
       throw error;
     }
   }

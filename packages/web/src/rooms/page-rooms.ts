@@ -19,9 +19,10 @@ import { createBrowserClock, createBrowserRandom } from '../host.ts';
 import { Composed, toConsole } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
-import { fileDatabaseOf, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
+import { fileDatabaseOf, hasNotes, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
 import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent, UserData } from '../users/user-data.ts';
+import type { UserGuard } from '../users/user-guard.ts';
 import { watchIdleUploads } from './idle-uploads.ts';
 import { LastWrites } from './last-writes.ts';
 import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
@@ -74,8 +75,10 @@ export function hostOf({ url = '/bus', transport, network }: Options, own?: OwnD
 /** `unconfirmed` is the address, until a server has confirmed that it leads to the storage's app. */
 export type PageClaim = Claim & { unconfirmed: MadeAt | undefined };
 
-export const claimOf = (claim: Claim): PageClaim => ({
+export const claimOf = (claim: Claim, guard: UserGuard): PageClaim => ({
   ...claim,
+  credentials: guard.options.credentials && guard.credentials,
+  onOtherUser: (id) => guard.admit(id, false),
   reachedApps: new Set(),
   unconfirmed: madeAtOf(claim.address),
 });
@@ -136,6 +139,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
   protected storageProblem: string | undefined;
   #losses: readonly string[] = [];
+  /** Whether the tab works without storage because that belongs to another app or user. */
+  #isKeptOut = false;
   #closing: Promise<void> | undefined;
 
   /** Throws RangeError for an invalid address or transport. */
@@ -149,7 +154,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const database = new RoomDatabase(name);
     const isShared = async (): Promise<boolean> =>
       (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
-    const claim = claimOf({ ...host, isShared });
+    const hasLeftWrites = (): boolean => hasNotes(storageName);
+    const claim = claimOf({ ...host, isShared, hasLeftWrites }, data.guard);
     const check = (): Promise<unknown> => problemWith(database, claim);
     const lack = globalThis.navigator?.locks
       ? (register.failure ?? (await (openClients.onCheck?.(check, storageName) ?? check())))
@@ -335,7 +341,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
 
   async #goAlone(lack: unknown): Promise<void> {
     this.#data.guard.options.register.mayBeVolatile = true;
-    if (lack instanceof RoomError) this.#report(lack);
+    this.#isKeptOut = lack instanceof RoomError;
+    if (this.#isKeptOut) this.#report(lack);
     this.storageProblem = `writes do not survive a reload: ${String(lack)}`;
     await this.runAlone();
   }
@@ -354,13 +361,15 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const { guard } = this.#data;
     // The claim by which the guard knows a token's user need not be the id that the app's `authenticate` returns.
     const isKnownByTokens = (): boolean => credentials !== undefined && guard.user !== undefined;
+    // Whoever was kept out of a storage must not become its user.
+    const namesNobody = (): boolean =>
+      isKnownByTokens() || (this.#isKeptOut && guard.user === undefined);
     return {
       ...this.#host,
       credentials: credentials && guard.credentials,
       user: isKnownByTokens() ? user : guard.user,
       observe: this.#observe,
-      onUser: ({ id }, isOwner) =>
-        guard.admit(isOwner && isKnownByTokens() ? undefined : id, isOwner),
+      onUser: ({ id }, isOwner) => guard.admit(isOwner && namesNobody() ? undefined : id, isOwner),
     };
   }
 

@@ -25,3 +25,9 @@ export function storageOfPage(): PageStorage | undefined {
     return undefined;
   }
 }
+
+/** Whether localStorage has such writes. */
+export const hasNotes = (storageName: string): boolean =>
+  Object.keys(storageOfPage() ?? {}).some((key) =>
+    notePrefixesOf(storageName).some((prefix) => key.startsWith(prefix)),
+  );

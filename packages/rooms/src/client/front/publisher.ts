@@ -8,6 +8,7 @@ import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
+import { noteClaims } from '../session/own-token.ts';
 import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
 import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
@@ -39,6 +40,8 @@ export interface PublisherOptions {
    * an earlier confirmation does not count, because the storage may belong to another app by now.
    */
   readonly madeAt?: ((isDoubted: boolean) => MadeAt | undefined) | undefined;
+  /** The client's address, as `claimStorage` has got it. */
+  readonly address?: string | undefined;
   /** A write has met a full quota, and is repeated after a pause. */
   readonly onFull?: () => void;
 }
@@ -380,11 +383,13 @@ export class Publisher {
     work: (transaction: StorageTransaction, head: Head) => Promise<T>,
     onRetry?: () => void,
   ): Promise<T> {
-    const { storage, random, clock } = this.#options;
+    const { storage, random, clock, address } = this.#options;
     for (let attempt = 0; ; attempt++)
       try {
         return await storage.transact('strict', async (it) => {
-          const head = (await readHead(it)) ?? newHead(random);
+          const stored = await readHead(it);
+          if (!stored) await noteClaims(it, address);
+          const head = stored ?? newHead(random);
           this.#isAddressDoubted ||=
             head.hasDroppedAddresses || this.#mirror.wasCleared(head.writer);
           return work(it, head);

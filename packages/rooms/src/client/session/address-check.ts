@@ -8,7 +8,8 @@ import type { FencedStorage } from '../storage/fenced-storage.ts';
 import { APP, readApp, type MadeAt, type StoredWrite } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
-import { OTHER_APP, askForApp, hasPathOf } from './own-app.ts';
+import { askForApp } from './ask-server.ts';
+import { OTHER_APP, hasPathOf } from './own-app.ts';
 import type { Context } from './part.ts';
 import { changedNames, isIrrelevant, restoredAddress, storedFormOf } from './url-parameters.ts';
 

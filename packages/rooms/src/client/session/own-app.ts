@@ -7,8 +7,6 @@
  * sent only when the address has turned out to lead to the storage's app (address-check.ts). Until then it is stored in a
  * form that no earlier release sends (held-writes.ts).
  */
-import { FrameReader, frameHead } from '../../wire/frames.ts';
-import { PROTOCOL_VERSION } from '../../wire/messages.ts';
 import type { AppIdentity } from '../../wire/messages.ts';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
 import {
@@ -24,18 +22,16 @@ import {
 import type { FormerApp, Head, KeptWrite, StoredApp, StoredWrite } from '../storage/format.ts';
 import { putWrite, readPending, withHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { Timer } from '../timer.ts';
+import { askForApp } from './ask-server.ts';
+import { whyNotForToken, type TokenClaim } from './own-token.ts';
 import type { Context } from './part.ts';
 import { KEPT_MS } from './recovery.ts';
 import type { RoomTable } from './room-table.ts';
-import { FRAME_LIMITS } from './server-link.ts';
-import type { ServerLinkOptions } from './server-link.ts';
-import { SUBJECT, changedClaims, claimsOf } from './url-parameters.ts';
+import { changedClaims, claimsOf } from './url-parameters.ts';
 import { changedNames, madeAtOf, mayBorrow, parametersOf, pathOf } from './url-parameters.ts';
-import { hasOtherToken, hasToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
+import { hasOtherToken, isIrrelevant, storedFormOf, union } from './url-parameters.ts';
 
 const ADDRESSES_MAX = 8;
-const ANSWER_MS = 10_000;
 
 export const OTHER_APP = {
   state: 'refused',
@@ -43,16 +39,9 @@ export const OTHER_APP = {
   reason: 'earlier writes may be for another app, and are not sent: use a `name` for each app',
 } as const;
 
-type Asking = Pick<ServerLinkOptions, 'clock' | 'dial'>;
-
-export interface Claim extends Asking {
-  readonly address: string;
-  /** Whether another client has the storage open. */
-  readonly isShared?: () => Promise<boolean>;
+export interface Claim extends TokenClaim {
   /** Whether the storage's session is online. If the storage still has no app, its server is too old to name one. */
   readonly isWelcomed?: boolean;
-  /** The ids of the apps to which this address has led, so that its server is not asked again after each reconnect. */
-  readonly reachedApps?: Set<string | undefined>;
   /** Called if the address is known to lead to the storage's app. */
   readonly onConfirmed?: () => void;
 }
@@ -144,64 +133,6 @@ export async function claimStorage(
     });
   if (await add()) return add(await askForApp(claim), !(await claim.isShared?.()));
   return whyNotForToken(storage, claim);
-}
-
-/**
- * A new token seldom leads to another app, and the session finds that out when it connects. So the server is asked first only
- * if the client would use another one's session, if the token's claims show that it is no renewal, or if a token has led to
- * another app before.
- */
-async function whyNotForToken(storage: RoomStorage, claim: Claim): Promise<string | undefined> {
-  // An address without any token needs no further read.
-  if (!hasToken(claim.address)) return undefined;
-  const app = await storage.transact('read', readApp);
-  if (!hasOtherToken(app, claim.address)) return void claim.reachedApps?.add(app.id);
-  if (!app.id || claim.reachedApps?.has(app.id)) return undefined;
-  const isShared = await claim.isShared?.();
-  const changed = changedClaims(app, claim.address);
-  const needsAnswer = app.isTokenStrict || changed.length > 0;
-  if (!isShared && !needsAnswer) return undefined;
-  const id = await askForApp(claim);
-  claim.reachedApps?.add(id);
-  // An app that has replaced the storage's has other users, too.
-  const mayTakeOver = !isShared && changed.every((name) => name === SUBJECT);
-  if (id === app.id || (id ? mayTakeOver : !needsAnswer)) return undefined;
-  if (id)
-    await storage.transact('relaxed', async (transaction) =>
-      transaction.put(APP, 0, { ...(await readApp(transaction)), isTokenStrict: true }),
-    );
-  return reasonOf(app, storedFormOf(claim.address));
-}
-
-/** Undefined if the server cannot be reached, or does not tell. */
-export function askForApp({ clock, dial }: Asking): Promise<string | undefined> {
-  const [timer, frames] = [new Timer(clock), new FrameReader(FRAME_LIMITS)];
-  const answer = new Promise<string | undefined>((resolve) => {
-    const giveUp = (): void => resolve(undefined);
-    timer.limit(ANSWER_MS, giveUp);
-    dial()
-      .then((connection) => {
-        void answer.then(() => connection.destroy());
-        connection.start({
-          onBytes(chunk, isOwned) {
-            try {
-              frames.add(chunk, isOwned);
-              const frame = frames.next();
-              if (frame) resolve((frame.message as { app?: AppIdentity }).app?.id);
-            } catch {
-              giveUp();
-            }
-          },
-          onDrain() {},
-          onClose: giveUp,
-        });
-        connection.send([
-          frameHead({ type: 'hello', version: PROTOCOL_VERSION, writer: '-', asksApp: true }),
-        ]);
-      })
-      .catch(giveUp);
-  });
-  return answer.finally(() => timer.clear());
 }
 
 /**

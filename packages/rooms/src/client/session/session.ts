@@ -16,6 +16,7 @@ import { Delays } from './delays.ts';
 import { FormerAppReview } from './former-app.ts';
 import { Outbox } from './outbox.ts';
 import { admitApp } from './own-app.ts';
+import { noteClaims } from './own-token.ts';
 import type { Interest } from './part.ts';
 import { Recovery } from './recovery.ts';
 import { Reviewer } from './reviewer.ts';
@@ -81,7 +82,9 @@ export class RoomSession {
   /** Takes the storage from any earlier session, and begins to connect. Rejects if the storage fails. */
   static async open(given: SessionOptions): Promise<RoomSession> {
     const options = given.observe?.(given) ?? given;
-    return new this(options, await FencedStorage.open(options.storage, options.random));
+    const { storage, random, address } = options;
+    const opened = await FencedStorage.open(storage, random, (it) => noteClaims(it, address));
+    return new this(options, opened);
   }
 
   private constructor(options: SessionOptions, opened: Opened) {

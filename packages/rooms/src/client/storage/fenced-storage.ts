@@ -24,7 +24,8 @@ export class FencedStorage {
   readonly #own: Head;
   #isClosed = false;
 
-  static open(storage: RoomStorage, random: Random): Promise<Opened> {
+  /** `also` runs in the same transaction. */
+  static open(storage: RoomStorage, random: Random, also?: Work<void, []>): Promise<Opened> {
     // A power failure ends all sessions, so the epoch need not survive it. Each write stores the head again.
     return storage.transact('relaxed', async (transaction) => {
       const [before = newHead(random), stored, copies, lanes] = await Promise.all([
@@ -33,6 +34,7 @@ export class FencedStorage {
         transaction.list(COPIES) as Promise<CopyHead[]>,
         transaction.list(KEPT_LANES) as Promise<KeptLane[]>,
       ]);
+      await also?.(transaction);
       const head = withNextEpoch(before);
       const writes = stored.map((write) => asRead(head, write));
       writeHead(transaction, head);
