@@ -259,6 +259,66 @@ describe('after the storage was cleared', () => {
     },
   );
 
+  describe('with a quota that has space for a part of the copy', () => {
+    const start = () => startWithLargeText(30_000, { roomStoredBytes: 60_000 });
+    const isLastPiece = (fields = {}): boolean =>
+      Object.keys(fields).some((name) => name.endsWith(':3:4'));
+
+    /** The change and the copy are refused, and then the user may write again. */
+    async function startRefused() {
+      const { server, tab } = await start();
+      const told = vi.fn();
+      tab.front.onRefused(told);
+      server.readers.add('ada');
+      await tab.clearStorage();
+      await tab.type(' refused');
+      await expect(tab.provider.flush()).rejects.toThrow('read only');
+      await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
+      await expect.poll(() => told.mock.lastCall?.[0].value).toSatisfy(isLastPiece);
+      server.readers.clear();
+      return { server, tab };
+    }
+
+    async function copiedPieces(server: NoteServer): Promise<string[]> {
+      return piecesOf(await server.open('cy')).filter((name) => name.includes('@'));
+    }
+
+    it.each(['the quota', 'the storage'])(
+      'a resumed copy that %s does not take neither stops the document nor stays',
+      async (which) => {
+        const { server, tab } = await startRefused();
+        if (which === 'the storage')
+          vi.spyOn(tab.front.room('note') as FrontRoom, 'repeat').mockRejectedValueOnce(
+            STORAGE_FAILED,
+          );
+        tab.provider.resume();
+        await tab.provider.flush();
+        await expect.poll(() => tab.errors).toEqual(['StorageCleared', 'CopyNotKept']);
+        await sent(tab);
+        expect(tab.provider.getSnapshot()).toMatchObject({ hasUnsent: false, error: undefined });
+        expect(await copiedPieces(server)).toEqual([]);
+        expect((await server.open('bob')).text.toString().slice(30_000)).toBe(' refused');
+      },
+    );
+
+    it('the next provider removes the accepted pieces of an ended tab', async () => {
+      const { server, browser, tab } = await start();
+      browser.isOffline = true;
+      await tab.clearStorage();
+      await tab.type(' later');
+      await tab.kill();
+      await browser.sendOutbox();
+      await expect.poll(() => browser.pendingCount()).toBe(0);
+      expect(await copiedPieces(server)).not.toEqual([]);
+      const next = await browser.open();
+      await expect.poll(() => next.errors).toEqual(['CopyNotKept']);
+      await joined(next);
+      await sent(next);
+      expect(await copiedPieces(server)).toEqual([]);
+      expect(next.text.toString().slice(30_000)).toBe(' later');
+    });
+  });
+
   it.each([
     [3, 1],
     [9, 0],

@@ -21,6 +21,8 @@ export interface Piece {
   readonly text: string;
 }
 
+export const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
+
 export const bytesOf = ({ name, text }: Piece): number =>
   name.length + text.length + '"":"",'.length;
 

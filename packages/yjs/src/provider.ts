@@ -166,7 +166,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#failure = undefined;
     if (this.#refused.isEmpty) return this.#compare();
     this.#copy.resumed();
-    this.#sender.watch(this.#refused.writeAgain(this.#writer, this.#storage.refusedCopyMs()));
+    this.#writeAgain(this.#refused);
     this.#copyIfDue();
     this.#changed();
     void this.#compareStored();
@@ -208,6 +208,11 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   /** If the refused changes had left the outbox before it was cleared, another tab may have discarded them. */
   #storeLostChanges(hadRefused: boolean): void {
     if (this.#isWriter && (hadRefused || this.#refused.isEmpty)) this.resume();
+  }
+
+  #writeAgain(edits: RefusedEdits): void {
+    const copiedMs = this.#storage.refusedCopyMs();
+    this.#sender.watch(edits.writeAgain(this.#writer, copiedMs, (it) => this.#copy.unstored(it)));
   }
 
   #send(update: Uint8Array): void {
@@ -339,7 +344,10 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   }
 
   #keep(write: RefusedWrite): Promise<void> | undefined {
-    if (this.#copy.dropsRefused(write, !this.#refused.isEmpty)) return write.discard();
+    if (this.#copy.dropsRefused(write, !this.#refused.isEmpty)) {
+      this.#checkWaits();
+      return write.discard();
+    }
     const [name = ''] = Object.keys(write.value ?? {});
     const mayMove =
       write.errorName === 'RecordTooLarge' && hasText(write) && !this.#movedNames.has(name);
@@ -355,7 +363,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   /** Only the rows tell which of them are free. */
   #moveCrowdedOut(): void {
     if (!this.#isReady || this.#crowdedOut.isEmpty) return;
-    this.#sender.watch(this.#crowdedOut.writeAgain(this.#writer, this.#storage.refusedCopyMs()));
+    this.#writeAgain(this.#crowdedOut);
     this.#changed();
   }
 
@@ -399,6 +407,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const isLoaded = this.#isReady && error === undefined && progress === undefined;
     const isLive = !this.#isEnded && isLoaded && this.#room.getSnapshot().state === 'joined';
     this.#gaps.check(isLive);
+    if (isLive) this.#copy.removeBroken();
     this.#copy.check(isLive && this.#isWriter && this.#failure === undefined);
   }
 

@@ -1,7 +1,7 @@
 /** The changes that the server has refused. The outbox keeps them, also across reloads, until the app decides. */
 import type { RefusedWrite, RoomWrite } from '@odradek/rooms';
 import { Entries, type Changes, type Entry } from './entries.ts';
-import { CLAIMS, HEAD } from './format.ts';
+import { CLAIMS, HEAD, isOfCopy, type Piece } from './format.ts';
 import type { RowWriter } from './row-writer.ts';
 import type { Fields } from './topic.ts';
 
@@ -29,15 +29,24 @@ export class RefusedEdits {
 
   /**
    * Not into the same rows, which may have become full. The refused writes go only when the new ones are stored.
-   * `copiedMs` is as in `addPieces`.
+   * A spare copy goes last, so that it cannot take the space of the changes. Its writes are not returned, because it may
+   * fail by itself. `copiedMs` is as in `addPieces`.
    */
-  async writeAgain(writer: RowWriter, copiedMs: number | undefined): Promise<RoomWrite[]> {
+  async writeAgain(
+    writer: RowWriter,
+    copiedMs: number | undefined,
+    onCopyUnstored: (pieces: readonly Piece[]) => void,
+  ): Promise<RoomWrite[]> {
     const refused = this.#take();
     const fields = refused.flatMap((write) => Object.entries(fieldsOf(write)));
     writer.leaveRow();
     try {
       const pieces = fields.map(([name, text]) => ({ name, text }));
-      const writes = await writer.addPieces(pieces, copiedMs);
+      const copy = pieces.filter(({ name }) => isOfCopy(name));
+      const [writes] = await Promise.all([
+        writer.addPieces(pieces.filter(({ name }) => !isOfCopy(name))),
+        copy.length > 0 && writer.addPieces(copy, copiedMs).catch(() => onCopyUnstored(copy)),
+      ]);
       await Promise.all(refused.map((write) => write.discard()));
       return writes;
     } catch (error) {

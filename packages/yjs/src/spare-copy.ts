@@ -7,7 +7,7 @@ import type { Clock, TimerHandle } from '@odradek/ports';
 import type { RefusedWrite, RoomWrite, Rows } from '@odradek/rooms';
 import * as Y from 'yjs';
 import type { Entries, Entry, PlacedPiece } from './entries.ts';
-import { CLAIMS, COPY_MARK, OFFSET_MARK } from './format.ts';
+import { CLAIMS, COPY_MARK, OFFSET_MARK, isOfCopy, placeOf, type Piece } from './format.ts';
 import { OVER_QUOTA, type RowWriter, type StoredRow } from './row-writer.ts';
 import type { StorageWatch } from './storage-watch.ts';
 import type { Fields } from './topic.ts';
@@ -35,8 +35,6 @@ export interface SpareCopyParts {
   /** It is called at most once for each clearing. */
   readonly onNotKept: (reason: string) => void;
 }
-
-const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
 
 function offsetOfCopy(name: string): number {
   const [, suffix] = name.split(OFFSET_MARK);
@@ -70,6 +68,8 @@ export class SpareCopy {
   #refused: RefusedWrite[] = [];
   /** When refused changes were last written again. A new provider may hear of their copy only after that. */
   #resumedMs = -Infinity;
+  /** The ids of the copies and merged states that have lost a piece, until their other pieces are removed. */
+  readonly #broken = new Set<string>();
   #hasReported = false;
 
   constructor(parts: SpareCopyParts) {
@@ -156,7 +156,7 @@ export class SpareCopy {
    */
   dropsRefused(write: RefusedWrite, hasRefusedChanges: boolean): boolean {
     const name = Object.keys(write.value ?? {}).find(isOfCopy);
-    if (name === undefined) return false;
+    if (name === undefined) return write.record.removed?.every(isOfCopy) ?? false;
     const offset = offsetOfCopy(name);
     if (write.key === CLAIMS || this.#parts.rows.deletedAt() > offset) return true;
     const isOverQuota = write.errorName === OVER_QUOTA;
@@ -169,6 +169,7 @@ export class SpareCopy {
       this.#refused.push(write);
       return false;
     }
+    this.#broken.add(placeOf(name).id);
     if (isOfMerge) return true;
     if (isOverQuota) this.#abandon('a quota has no space for it');
     else this.#failed(write.reason);
@@ -177,6 +178,33 @@ export class SpareCopy {
 
   resumed(): void {
     this.#resumedMs = this.#parts.clock.wallTimeMs();
+  }
+
+  /** The storage has failed to take a resumed copy. */
+  unstored(pieces: readonly Piece[]): void {
+    for (const { name } of pieces) this.#broken.add(placeOf(name).id);
+    this.#report(UNSTORED);
+    this.#failed(UNSTORED);
+  }
+
+  /**
+   * Removes the rest of each broken copy, which may be a resumed one or that of an ended tab. Only the rows tell where its
+   * pieces are, so they must be loaded.
+   */
+  removeBroken(): void {
+    if (this.#broken.size === 0) return;
+    const { rows, writer } = this.#parts;
+    const shown = [...rows.getSnapshot().rows].flatMap(([key, { value }]) =>
+      Object.entries(value).map(([name, text]) => ({ key, name, text })),
+    );
+    for (const id of this.#broken) {
+      this.#broken.delete(id);
+      const pieces = shown.filter(({ name }) => placeOf(name).id === id);
+      const names = new Set(pieces.map(({ name }) => name));
+      // Another tab may have written the same copy in full. A whole one may have replaced the updates.
+      if (pieces.some(({ name }) => names.size < placeOf(name).count))
+        writer.removePieces(pieces).catch(() => {});
+    }
   }
 
   /** Removes the copies of a deleted document. If that fails, the next provider sees them, and stops as this one has. */
