@@ -105,8 +105,9 @@ export async function rest(site: Site): Promise<void> {
   const keys = stored.map(([key]) => key);
   const hasDraft = copies.some(({ kind }) => kind.startsWith('draft'));
   if (!hasDraft) deepStrictEqual(keys, [...new Set(keys)], `rows are stored twice: ${keys}`);
-  // Each store may use two windows, and all share a head.
-  const allowed = Math.max((copyBytes ?? Infinity) / COPY_BYTES, 2 * stores.length + 1);
+  // Each store may use two windows in each of its directions, and all share a head.
+  const inUse = stores.reduce((sum, { previous }) => sum + (previous ? 4 : 2), 1);
+  const allowed = Math.max((copyBytes ?? Infinity) / COPY_BYTES, inUse);
   // A draft has a head of its own, but belongs to its copy.
   const { length } = copies.filter(({ kind }) => !kind.startsWith('draft'));
   if (device.isOnline) ok(length <= allowed, `${length} copies exceed the budget`);
