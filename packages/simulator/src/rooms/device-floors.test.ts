@@ -253,6 +253,23 @@ it('shows a call as pending until it knows that the server has refused it', asyn
   expect([...confirmed, textOf(store.getSnapshot())]).not.toContain('b12');
 });
 
+it('does not go back behind a call that a closed list has predicted, while its outcome is on the way', async () => {
+  const device = await start();
+  const { page, world } = device;
+  watched(query(page.front().room(name), jobs, { key: 'c' }));
+  const before = await device.open(first(9));
+  const deliver = device.holdAnswers();
+  await world.result(device.room.mutate(add, 'b'));
+  await world.until(() => textOf(before()).includes('b12'));
+  await device.close(before);
+  await world.wait(3000);
+  // The outbox tells an outcome only when it has stored that.
+  device.freeze();
+  await deliver();
+  page.setOffline(true);
+  expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+});
+
 describe('preloaded rows', () => {
   it.each([false, true])('are not followed by older stored ones (reload: %s)', async (isReload) => {
     const device = await start();

@@ -50,12 +50,16 @@ export class AcceptedWrites {
     return this.#unsettled.length + this.#leaving(store).length > 0;
   }
 
-  /** By key, the predictions of the writes whose outcomes have yet to arrive. */
+  /** By key, the predictions of the writes whose outcomes have yet to arrive. A row that only a closed store has predicted is omitted. */
   predictions(): Map<string, Merged> {
     const predictions = new Map<string, Merged>();
     for (const { written, write, between } of this.#unsettled)
-      for (const [key, row] of written)
-        predictions.set(key, { row, rank: between[1], ownSequence: write.sequence });
+      for (const key of this.#keysOf({ written, write }))
+        predictions.set(key, {
+          row: written.get(key),
+          rank: between[1],
+          ownSequence: write.sequence,
+        });
     return predictions;
   }
 
@@ -80,10 +84,10 @@ export class AcceptedWrites {
         write,
         between: [lastOffset, this.#host.marks().lastOffset],
       });
+      for (const key of this.#keysOf({ written, write })) changed.add(key);
       for (const [key, row] of written) {
         const before = rows.has(key) ? rows.get(key) : store.confirmed(key);
         rows.set(key, row);
-        changed.add(key);
         for (const answer of late) {
           const { selection } = answer.known;
           const isIn = (it: typeof row): number =>
