@@ -301,7 +301,7 @@ describe('after the storage was cleared', () => {
       },
     );
 
-    it('the next provider removes the accepted pieces of an ended tab', async () => {
+    it.each(['writer', 'reader'])('a %s who finds pieces of an ended tab goes on', async (role) => {
       const { server, browser, tab } = await start();
       browser.isOffline = true;
       await tab.clearStorage();
@@ -310,11 +310,13 @@ describe('after the storage was cleared', () => {
       await browser.sendOutbox();
       await expect.poll(() => browser.pendingCount()).toBe(0);
       expect(await copiedPieces(server)).not.toEqual([]);
+      if (role === 'reader') server.readers.add('ada');
       const next = await browser.open();
       await expect.poll(() => next.errors).toEqual(['CopyNotKept']);
       await joined(next);
       await sent(next);
-      expect(await copiedPieces(server)).toEqual([]);
+      expect((await copiedPieces(server)).length > 0).toBe(role === 'reader');
+      expect(next.provider.getSnapshot().error).toBeUndefined();
       expect(next.text.toString().slice(30_000)).toBe(' later');
     });
   });

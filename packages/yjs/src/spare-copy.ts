@@ -36,6 +36,9 @@ export interface SpareCopyParts {
   readonly onNotKept: (reason: string) => void;
 }
 
+const isRemovalOfCopy = ({ record: { removed = [] } }: RefusedWrite): boolean =>
+  removed.length > 0 && removed.every(isOfCopy);
+
 function offsetOfCopy(name: string): number {
   const [, suffix] = name.split(OFFSET_MARK);
   return suffix === undefined ? Infinity : Number.parseInt(suffix, 10);
@@ -156,7 +159,7 @@ export class SpareCopy {
    */
   dropsRefused(write: RefusedWrite, hasRefusedChanges: boolean): boolean {
     const name = Object.keys(write.value ?? {}).find(isOfCopy);
-    if (name === undefined) return write.record.removed?.every(isOfCopy) ?? false;
+    if (name === undefined) return isRemovalOfCopy(write);
     const offset = offsetOfCopy(name);
     if (write.key === CLAIMS || this.#parts.rows.deletedAt() > offset) return true;
     const isOverQuota = write.errorName === OVER_QUOTA;
