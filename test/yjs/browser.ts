@@ -81,7 +81,10 @@ export async function startBrowser(server: NoteServer, user: string): Promise<Br
     const provider = new RoomProvider(front.room('note'), notes);
     onTestFinished(() => provider.awareness.destroy());
     provider.subscribe(() => {});
-    await until(() => provider.getSnapshot().isReady);
+    await until(() => {
+      const { isReady, error } = provider.getSnapshot();
+      return isReady || error?.message.includes('Deleted') === true;
+    });
     const text = provider.doc.getText();
     return {
       ...{ front, provider, text, clock, errors, kill },

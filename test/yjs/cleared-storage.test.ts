@@ -44,7 +44,9 @@ function watchCopies({ front }: Tab, failure?: Error): () => number {
   const repeat = room.repeat.bind(room);
   const ids = new Set<string>();
   vi.spyOn(room, 'repeat').mockImplementation((topic, key, fields, sinceMs) => {
-    ids.add(Object.keys(fields as object)[0]!.split(':')[0]!);
+    const id = Object.keys(fields as object)[0]!.split(':')[0]!;
+    if (!id.includes('.+')) return repeat(topic, key, fields, sinceMs);
+    ids.add(id);
     return failure ? Promise.reject(failure) : repeat(topic, key, fields, sinceMs);
   });
   return () => ids.size;
@@ -275,6 +277,7 @@ describe('after the storage was cleared', () => {
       await expect(tab.provider.flush()).rejects.toThrow('read only');
       await expect.poll(() => tab.front.getSnapshot()).toMatchObject({ pending: 0 });
       await expect.poll(() => told.mock.lastCall?.[0].value).toSatisfy(isLastPiece);
+      await joined(tab);
       server.readers.clear();
       return { server, tab };
     }

@@ -8,6 +8,7 @@ import { Entries, applyEntries, type Changes } from './entries.ts';
 import { DocumentError } from './errors.ts';
 import { CLAIMS, FORMAT, HEAD } from './format.ts';
 import { GapWatch, hasGaps } from './gaps.ts';
+import { LateEdits } from './late-edits.ts';
 import { Merger, type MergerParts } from './merger.ts';
 import { RefusedEdits, hasText } from './refused-edits.ts';
 import { RoomAwareness } from './room-awareness.ts';
@@ -59,6 +60,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   readonly #host: Host;
   readonly #rows: Rows<Fields>;
   readonly #entries = new Entries();
+  readonly #late: LateEdits;
   readonly #writer: RowWriter;
   readonly #sender: EditSender;
   readonly #refused = new RefusedEdits();
@@ -102,7 +104,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#isDoubted = doc.store.clients.size > 0;
     // The id of `doc` would do for one provider only.
     const random = new Y.Doc().clientID;
-    this.#writer = new RowWriter(room, topic, random);
+    this.#late = new LateEdits(room, this.#rows);
+    this.#writer = new RowWriter(room, topic, random, () => this.#late.sinceMs);
     const storage = new StorageWatch(room, topic);
     this.#storage = storage;
     const title = `the document ${topic.name} of the room ${room.name}`;
@@ -259,12 +262,17 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const all = this.#isBehind ? this.#rows.getSnapshot().rows.keys() : [];
     const changed = new Set([...keys, ...all]);
     this.#copy.noteRows(changed);
-    const problem = this.#copy.isOfDeleted ? deletion() : this.#problemOfHead();
+    const ofHead = this.#problemOfHead();
+    const problem = this.#copy.isOfDeleted ? deletion() : ofHead;
     if (problem !== undefined) {
       this.#sender.dropHeld();
       if (problem.errorName === 'Deleted') this.#copy.withdraw();
+      // A copy can also stop the provider of a new document, whose changes must stay.
+      if (ofHead?.errorName === 'Deleted')
+        this.#writer.removePieces(this.#late.orphans()).catch(() => {});
       return this.#end(problem);
     }
+    this.#late.noteRows(changed);
     const changes: Changes = { added: [], problems: [], hasRemoved: false };
     for (const key of changed)
       if (key !== HEAD && key !== CLAIMS)
