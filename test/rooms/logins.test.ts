@@ -127,24 +127,18 @@ describe('with a JSON Web Token in the url, and without the option `user`', () =
       expect(await call(bob, 'status')).toMatchObject({ pending: 0, isDurable: false });
       site.setOnline(true);
       await bob.evaluate('app.opened.resume()');
-      await expect
-        .poll(() => call(bob, 'status'))
-        .toMatchObject({ connection: expect.stringMatching(/online|closed/) });
-      expect([await call(bob, 'shown'), await site.stored(room)]).toEqual(['', '']);
+      await expect.poll(() => call(bob, 'status')).toMatchObject({ closed: 'otherUser' });
       await bob.close();
 
-      // If Bob has become the browser's user, the first opening ends when the server names Ann.
-      await expect
-        .poll(async () => {
-          const tab = await openAs(context, 'ann', room);
-          await until(async () =>
-            /online|closed/.test((await call<{ connection: string }>(tab, 'status')).connection),
-          );
-          await tab.evaluate('app.opened.flush().catch(() => {})');
-          await tab.close();
-          return site.stored(room);
-        })
-        .toBe('of ann');
+      for (const user of ['bob', 'cat']) {
+        const tab = await openAs(context, user, room);
+        expect(await call(tab, 'status')).toMatchObject({ pending: 0, isDurable: true });
+        await expect.poll(() => call(tab, 'status')).toMatchObject({ connection: 'online' });
+        await tab.close();
+      }
+      expect(await site.stored(room)).toBe('');
+      await openAs(context, 'ann', room);
+      await expect.poll(() => site.stored(room)).toBe('of ann');
     },
   );
 });

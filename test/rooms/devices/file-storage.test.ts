@@ -43,6 +43,26 @@ it('opens the storage of the user whom the token in the url names', async () => 
   );
 });
 
+it('keeps the writes of a first visit for their user while another one comes', async () => {
+  const options = optionsIn();
+  const urlOf = (user: string) => `${options.url}?token=${tokenOf(user)}`;
+  const unreachable: Dial = () => Promise.reject(new Error('no network'));
+  const { openRooms } = options.storage as unknown as RoomsOpener;
+  const first = await openRooms({ ...options, url: urlOf('ann') }, unreachable);
+  await first.room('team/ann+bob+first').publish('messages', { value: 'of ann' });
+  await first.close();
+  const authors = async () =>
+    (await stage.broker.room('team/ann+bob+first').read(messages)).map(({ author }) => author);
+  for (const [user, expected] of [
+    ['bob', []],
+    ['ann', ['ann']],
+  ] as const) {
+    await using rooms = await open({ ...options, url: urlOf(user) });
+    await expect.poll(rooms.getSnapshot).toMatchObject({ connection: 'online', pending: 0 });
+    expect(await authors()).toEqual(expected);
+  }
+});
+
 it('takes no write after its folder was deleted', async () => {
   const folder = stage.folder();
   await using rooms = await open({ ...optionsIn(folder), user: 'ann' });

@@ -1,7 +1,7 @@
 /** Tests that a write which is made offline reaches the app of its address and no other, whatever the query is. */
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { claimStorage, madeAtOf, type MadeAt, type RefusedWrite } from '@odradek/rooms/client';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ClientPage, hideFields, watched } from '../testing/client-page.ts';
 import { messages, startTestWorld, tasks, type Rules } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
@@ -347,25 +347,55 @@ it.each([
   expect((await open(query, hasOtherTab)).reason).toContain('is not known to be the same');
 });
 
-it.each([{ aud: 'blog' }, { sub: 'bob' }])(
-  'keeps the writes of a first visit without a server from a token with %o',
-  async (claims) => {
-    const { network, visit, open, outcome } = await start();
-    const own = queryWith({});
-    network.isUp = false;
-    await visit(queryWith(claims));
-    const first = await open(own);
+it.each([false, true])(
+  'shows no data to another user whose query differs in more than the token (online: %s)',
+  async (isUp) => {
+    const { page, network, visit, open } = await start();
+    await visit(`v=1&${queryWith({})}`);
+    network.isUp = isUp;
+    expect((await open(`v=2&${queryWith({ exp: 2 })}`)).reason).toBeUndefined();
+    page.user = 'bob';
+    const { reason } = await open(`v=3&${queryWith({ sub: 'bob' })}`);
+    expect(reason).toContain('is not known to be the same');
+  },
+);
+
+describe('the write of a first visit without a server', () => {
+  const own = queryWith({});
+
+  async function startWithWrite() {
+    const it = await start();
+    it.network.isUp = false;
+    await it.visit(queryWith({ aud: 'earlier' }));
+    const first = await it.open(own);
     expect(first.reason).toBeUndefined();
     await first.lead();
     await first.write();
-    const stranger = async () => (await open(queryWith(claims))).reason;
-    expect(await stranger()).toContain('is not known to be the same');
+    it.page.crash();
+    return it;
+  }
+
+  it.each([
+    [{ aud: 'blog' }, false],
+    [{ sub: 'bob' }, false],
+    [{ sub: 'bob' }, true],
+  ])('is kept from a token with %o (online: %s)', async (claims, isUp) => {
+    const { network, visit, open, outcome } = await startWithWrite();
+    network.isUp = isUp;
+    expect((await open(queryWith(claims))).reason).toContain('is not known to be the same');
     network.isUp = true;
-    expect(await stranger()).toContain('is not known to be the same');
     await visit(queryWith({ exp: 2 }));
     expect(await outcome()).toEqual({ sent: [own], refused: [] });
-  },
-);
+  });
+
+  it('is refused once a server answers, if only other claims than the user have changed', async () => {
+    const { network, visit, open, outcome } = await startWithWrite();
+    network.isUp = true;
+    expect((await open(queryWith({ aud: 'blog' }))).reason).toBeUndefined();
+    await visit(queryWith({ aud: 'blog' }));
+    expect(await outcome()).toEqual({ sent: [], refused: [own] });
+  });
+});
 
 it('leaves its storage to a new app whose token differs only in the user', async () => {
   const { visit, open, createOther } = await start(true);

@@ -25,6 +25,8 @@ export interface RoomsOpener {
 }
 
 const NAME = /^\w[\w.-]{0,99}$/;
+/** A token can meet the storage of the last user, and then one that has no user yet. */
+const REPEATS_MAX = 2;
 const REPLACED = 'the rooms are closed, because their storage was opened again or cleared';
 
 /** Makes the option `storage` of `openRooms` from an adapter. */
@@ -76,7 +78,7 @@ class DeviceRooms extends PageRooms {
     adapter: StorageAdapter,
     options: OpenRoomsOptions,
     own?: OwnDial,
-    mayRepeat = options.user === undefined,
+    repeats = options.user === undefined ? REPEATS_MAX : 0,
   ): Promise<DeviceRooms> {
     const host = hostOf(options, own);
     const register = await StoredRegister.open(options.name, adapter);
@@ -121,8 +123,8 @@ class DeviceRooms extends PageRooms {
     } catch (error) {
       await (rooms?.stop() ?? release()).catch(() => {});
       // The token is that of another user, whose storage is chosen now.
-      if (mayRepeat && !rooms && guard?.lockout?.reason === 'otherUser')
-        return DeviceRooms.openIn(adapter, options, own, false);
+      if (repeats > 0 && !rooms && guard?.lockout?.reason === 'otherUser')
+        return DeviceRooms.openIn(adapter, options, own, repeats - 1);
       throw error;
     }
   }

@@ -3,6 +3,7 @@ import { asyncDispose } from '@odradek/ports';
 import type { Connection, Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
 import {
+  OTHER_TOKEN,
   claimStorage,
   countUnsent,
   countUnsentFiles,
@@ -78,7 +79,9 @@ export type PageClaim = Claim & { unconfirmed: MadeAt | undefined };
 export const claimOf = (claim: Claim, guard: UserGuard): PageClaim => ({
   ...claim,
   credentials: guard.options.credentials && guard.credentials,
-  onOtherUser: (id) => guard.admit(id, false),
+  user: guard.user,
+  knowsUsers: !!(guard.options.user ?? guard.options.credentials),
+  onOtherUser: (id) => guard.makeWayFor(id),
   reachedApps: new Set(),
   unconfirmed: madeAtOf(claim.address),
 });
@@ -139,7 +142,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
   protected storageProblem: string | undefined;
   #losses: readonly string[] = [];
-  /** Whether the tab works without storage because that belongs to another app or user. */
+  /** Whether the tab works without storage because of its token. */
   #isKeptOut = false;
   #closing: Promise<void> | undefined;
 
@@ -341,8 +344,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
 
   async #goAlone(lack: unknown): Promise<void> {
     this.#data.guard.options.register.mayBeVolatile = true;
-    this.#isKeptOut = lack instanceof RoomError;
-    if (this.#isKeptOut) this.#report(lack);
+    this.#isKeptOut = String(lack).includes(OTHER_TOKEN);
+    if (lack instanceof RoomError) this.#report(lack);
     this.storageProblem = `writes do not survive a reload: ${String(lack)}`;
     await this.runAlone();
   }
@@ -361,15 +364,16 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const { guard } = this.#data;
     // The claim by which the guard knows a token's user need not be the id that the app's `authenticate` returns.
     const isKnownByTokens = (): boolean => credentials !== undefined && guard.user !== undefined;
-    // Whoever was kept out of a storage must not become its user.
-    const namesNobody = (): boolean =>
-      isKnownByTokens() || (this.#isKeptOut && guard.user === undefined);
     return {
       ...this.#host,
       credentials: credentials && guard.credentials,
       user: isKnownByTokens() ? user : guard.user,
       observe: this.#observe,
-      onUser: ({ id }, isOwner) => guard.admit(isOwner && namesNobody() ? undefined : id, isOwner),
+      onUser: ({ id }, isOwner) =>
+        // Whoever was kept out of a storage must not become its user.
+        this.#isKeptOut && guard.user === undefined
+          ? guard.makeWayFor(id)
+          : guard.admit(isOwner && isKnownByTokens() ? undefined : id, isOwner),
     };
   }
 

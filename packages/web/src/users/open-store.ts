@@ -34,12 +34,16 @@ const TOKEN_WAIT_MS_MAX = 30_000;
 /** The user whom a page names last must be the latest, although a choice that changes nothing is quicker. */
 let lastChoice: Promise<unknown> = Promise.resolve();
 
+export function unusedNameOf(name: string): string {
+  // A page without https has no `randomUUID`.
+  const bytes = crypto.getRandomValues(new Uint8Array(18));
+  return `${name}~${Array.from(bytes, (it) => it.toString(16).padStart(2, '0')).join('')}`;
+}
+
 export async function openStore(options: UserOptions): Promise<OpenedStore> {
   const { name, register: kept, user: named, credentials } = options;
   const visitor = { isNamed: named !== undefined, hasCredentials: credentials !== undefined };
-  // A page without https has no `randomUUID`.
-  const bytes = crypto.getRandomValues(new Uint8Array(18));
-  const unusedName = `${name}~${Array.from(bytes, (it) => it.toString(16).padStart(2, '0')).join('')}`;
+  const unusedName = unusedNameOf(name);
   const choose = async (user: string | undefined): Promise<OpenedStore | undefined> => {
     const [{ turn }, store] = await kept.decide((register) =>
       chooseStore(register, { ...visitor, user }, unusedName),

@@ -68,7 +68,12 @@ export function chooseStore(
   // The token may belong to a user who has a store. What the tab wrote to another store would never be sent.
   if (user === undefined && visitor.hasCredentials && hasUsers(before)) return [before, undefined];
   const register = user === undefined ? before : withLatest(before, user, visitor.isNamed);
-  const own = register.stores.find((each) => each.user === user);
+  const storeOf = (owner: string | undefined): Store | undefined =>
+    register.stores.find((each) => each.user === owner);
+  // The store that `withNewcomer` has left alone may have this user's writes.
+  const own =
+    storeOf(user) ??
+    (visitor.user !== undefined || visitor.hasCredentials ? undefined : storeOf(undefined));
   if (own !== undefined) return [register, own];
   const inherited = hasUsers(register) ? undefined : register.stores[0];
   const store = { storageName: inherited?.storageName ?? unusedName, user };
@@ -99,6 +104,13 @@ export function confirmStore(
     return [withLatest(register, tokenUser, isNamed), 'otherUser'];
   if (isListed || store.user === undefined) return [register, store];
   return [withLatest(register, store.user, isNamed), store];
+}
+
+/** The user comes, and does not get the store that has no user yet. */
+export function withNewcomer(before: Register, user: string, unusedName: string): Register {
+  const register = withLatest(before, user, false);
+  const hasStore = register.stores.some((each) => each.user === user);
+  return hasStore ? register : withStore(register, { storageName: unusedName, user });
 }
 
 /** Takes the user's stores out of use. Their data can then be erased. */

@@ -8,10 +8,10 @@ import type { Credentials } from '../credentials/token-source.ts';
 import { Listeners } from '../listeners.ts';
 import { onPageEvents } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
-import { TOKEN_WAIT_MS, askUser, userOf } from './open-store.ts';
+import { TOKEN_WAIT_MS, askUser, userOf, unusedNameOf } from './open-store.ts';
 import type { OpenedStore, UserOptions } from './open-store.ts';
 import { markOwner } from './owner-marks.ts';
-import { confirmStore, signOut } from './register.ts';
+import { confirmStore, signOut, withNewcomer } from './register.ts';
 import type { ClosedReason, Register, Store } from './register.ts';
 
 export interface Lockout {
@@ -92,6 +92,15 @@ export class UserGuard {
     if (isOwner || this.user !== undefined) await this.#confirm(user, REPLACED);
     if (!isOwner) this.#lockOut(REPLACED);
     if (this.#lockout !== undefined) throw new AuthenticationFailed(this.#lockout.message);
+  }
+
+  /** The store has the writes of somebody else, even if no server has named its user yet. Always rejects. */
+  async makeWayFor(user: string): Promise<void> {
+    const { name, register } = this.options;
+    const storageName = unusedNameOf(name);
+    if (this.user === undefined)
+      await register.decide((it) => [withNewcomer(it, user, storageName), undefined]);
+    return this.admit(user, false);
   }
 
   /** Looks at the register and at a new token. */

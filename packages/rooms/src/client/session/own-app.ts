@@ -23,7 +23,7 @@ import type { FormerApp, Head, KeptWrite, StoredApp, StoredWrite } from '../stor
 import { putWrite, readPending, withHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { askForApp } from './ask-server.ts';
-import { whyNotForToken, type TokenClaim } from './own-token.ts';
+import { whyNotForClaims, whyNotForToken, type TokenClaim } from './own-token.ts';
 import type { Context } from './part.ts';
 import { KEPT_MS } from './recovery.ts';
 import type { RoomTable } from './room-table.ts';
@@ -74,6 +74,19 @@ async function dropAddresses(
   return changed;
 }
 
+function refuseAll(
+  transaction: StorageTransaction,
+  head: Head | undefined,
+  pending: readonly StoredWrite[],
+): void {
+  if (!head?.pending) return;
+  for (const write of pending)
+    putWrite(transaction, { ...write, outcome: OTHER_APP, madeAt: undefined, heldIn: undefined });
+  const refused = head.refused + head.pending;
+  const held = pending.filter(({ heldIn }) => heldIn).length;
+  writeHead(transaction, withHeld({ ...head, pending: 0, refused }, -held));
+}
+
 /** Before a client reads or writes. Resolves with the reason if it must not. Only a new address needs its server. */
 export async function claimStorage(
   storage: RoomStorage,
@@ -106,18 +119,7 @@ export async function claimStorage(
       }
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
       if (isUnused || (isAlone && !app.id && id && !head?.user)) {
-        if (head?.pending) {
-          for (const write of pending)
-            putWrite(transaction, {
-              ...write,
-              outcome: OTHER_APP,
-              madeAt: undefined,
-              heldIn: undefined,
-            });
-          const refused = head.refused + head.pending;
-          const held = pending.filter(({ heldIn }) => heldIn).length;
-          writeHead(transaction, withHeld({ ...head, pending: 0, refused }, -held));
-        }
+        refuseAll(transaction, head, pending);
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
@@ -131,8 +133,18 @@ export async function claimStorage(
       if (isConfirmed) claim.onConfirmed?.();
       return undefined;
     });
-  if (await add()) return add(await askForApp(claim), !(await claim.isShared?.()));
-  return whyNotForToken(storage, claim);
+  const refusePending = (): Promise<void> =>
+    storage.transact('relaxed', async (transaction) => {
+      const head = await readHead(transaction);
+      refuseAll(transaction, head, await readPending(transaction, head!));
+    });
+  let asked: Promise<string | undefined> | undefined;
+  const askApp = (): Promise<string | undefined> => (asked ??= askForApp(claim));
+  return (
+    (await whyNotForClaims(storage, claim, refusePending)) ??
+    ((await add()) && (await add(await askApp(), !(await claim.isShared?.())))) ??
+    whyNotForToken(storage, claim, askApp)
+  );
 }
 
 /**

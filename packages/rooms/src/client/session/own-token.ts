@@ -1,5 +1,5 @@
 /** A token in the address can choose the app and the user. This decides whether a client with a new token may use a storage. */
-import { APP, readApp, readHead } from '../storage/format.ts';
+import { APP, readApp, readHead, type Head, type StoredApp } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { askForApp, askForUser, type Asking } from './ask-server.ts';
 import { SUBJECT, changedClaims, claimsOf, hasOtherToken, hasToken } from './url-parameters.ts';
@@ -12,12 +12,52 @@ export interface TokenClaim extends Asking {
   readonly hasLeftWrites?: () => boolean;
   /** The ids of the apps to which this address has led, so that its server is not asked again after each reconnect. */
   readonly reachedApps?: Set<string | undefined>;
+  /** The user whose storage it is, if the client knows that without the storage. */
+  readonly user?: string | undefined;
+  /** Whether the client notices another user by itself, because the app names its users or has `credentials`. */
+  readonly knowsUsers?: boolean;
   /** A server has said that the token is that of another user than the storage's. The claim rejects if this does. */
   readonly onOtherUser?: (id: string) => Promise<void>;
 }
 
-const OTHER_TOKEN =
+export const OTHER_TOKEN =
   'the token in the url names an app or a user that is not known to be the same as that of the data: pass `user`, use a `name` for each app, or delete the data';
+
+const readBoth = (storage: RoomStorage): Promise<[StoredApp, Head | undefined]> =>
+  storage.transact('read', (transaction) =>
+    Promise.all([readApp(transaction), readHead(transaction)]),
+  );
+
+/** Undefined if no server tells. */
+async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean | undefined> {
+  const user = await askForUser(claim);
+  if (!user) return undefined;
+  if (user !== owner) await claim.onOtherUser?.(user);
+  return user === owner;
+}
+
+/**
+ * Before the first welcome, only the claims tell whose writes a storage has. If they have changed for the same user, the app may
+ * be another one, so `refusePending` leaves the decision to the app's code. Resolves with the reason if the storage must not be used.
+ */
+export async function whyNotForClaims(
+  storage: RoomStorage,
+  claim: TokenClaim,
+  refusePending: () => Promise<unknown>,
+): Promise<string | undefined> {
+  if (!claimsOf(claim.address)) return undefined;
+  const [app, head] = await readBoth(storage);
+  const changed = changedClaims(app, claim.address);
+  if (app.id || head?.user || changed.length === 0) return undefined;
+  const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
+  if (!mayGetWrites && !head?.pending && !head?.refused) return undefined;
+  const isSameUser = changed.includes(SUBJECT)
+    ? await isOfUser(claim, claim.user)
+    : await askForApp(claim);
+  if (!isSameUser || mayGetWrites) return OTHER_TOKEN;
+  await refusePending();
+  return undefined;
+}
 
 /**
  * A new token seldom leads to another app or user, and the session finds that out when it connects. So the server is asked first only
@@ -27,25 +67,19 @@ const OTHER_TOKEN =
 export async function whyNotForToken(
   storage: RoomStorage,
   claim: TokenClaim,
+  askApp: () => Promise<string | undefined>,
 ): Promise<string | undefined> {
   const { address, reachedApps } = claim;
   // An address without any token needs no further read.
   if (!hasToken(address)) return undefined;
-  const [app, head] = await storage.transact('read', (transaction) =>
-    Promise.all([readApp(transaction), readHead(transaction)]),
-  );
+  const [app, head] = await readBoth(storage);
   const changed = changedClaims(app, address);
-  if (!app.id && !head?.user && changed.length > 0) {
-    // No server knows whose storage this is, so only the claims can tell.
-    const isUsed = head?.pending || head?.refused || claim.hasLeftWrites?.();
-    return isUsed || (await claim.isShared?.()) ? OTHER_TOKEN : undefined;
-  }
   if (!hasOtherToken(app, address)) return void reachedApps?.add(app.id);
   if (!app.id || reachedApps?.has(app.id)) return undefined;
   const isShared = await claim.isShared?.();
   const needsAnswer = app.isTokenStrict || changed.length > 0;
   if (!isShared && !needsAnswer) return undefined;
-  const id = await askForApp(claim);
+  const id = await askApp();
   if (!id) return needsAnswer ? OTHER_TOKEN : undefined;
   // An app that has replaced the storage's has other users, too.
   const mayTakeOver = !isShared && changed.every((name) => name === SUBJECT);
@@ -56,13 +90,9 @@ export async function whyNotForToken(
     return OTHER_TOKEN;
   }
   const isOtherSubject = changed.includes(SUBJECT);
-  if (head?.user && (isShared || isOtherSubject)) {
-    const user = await askForUser(claim);
-    if (!user) return isOtherSubject ? OTHER_TOKEN : undefined;
-    if (user !== head.user.id) {
-      await claim.onOtherUser?.(user);
-      return OTHER_TOKEN;
-    }
+  if (head?.user && (isOtherSubject || (isShared && !claim.knowsUsers))) {
+    const isOwner = await isOfUser(claim, head.user.id);
+    if (!isOwner) return isOtherSubject || isOwner === false ? OTHER_TOKEN : undefined;
   }
   reachedApps?.add(id);
   return undefined;
