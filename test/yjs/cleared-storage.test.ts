@@ -44,9 +44,7 @@ function watchCopies({ front }: Tab, failure?: Error): () => number {
   const repeat = room.repeat.bind(room);
   const ids = new Set<string>();
   vi.spyOn(room, 'repeat').mockImplementation((topic, key, fields, sinceMs) => {
-    const id = Object.keys(fields as object)[0]!.split(':')[0]!;
-    if (!id.includes('.+')) return repeat(topic, key, fields, sinceMs);
-    ids.add(id);
+    ids.add(Object.keys(fields as object)[0]!.split(':')[0]!);
     return failure ? Promise.reject(failure) : repeat(topic, key, fields, sinceMs);
   });
   return () => ids.size;

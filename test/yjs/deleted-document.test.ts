@@ -1,10 +1,7 @@
 /** Tests changes that reach the server after it has deleted their document. */
-import type { FrontRoom } from '@odradek/rooms/client';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 import { startBrowser, type Browser, type Tab } from './browser.ts';
 import { notes, piecesOf, startNoteServer, type NoteServer } from './notes.ts';
-
-const stateOf = ({ front }: Tab): string => front.room('note').getSnapshot().state;
 
 /** Returns a tab that has the room's text from its storage, and no connection. */
 async function openOffline(browser: Browser): Promise<Tab> {
@@ -47,34 +44,11 @@ async function expectWhole(server: NoteServer, text: string): Promise<void> {
   expect([reader.text.toString(), reader.provider.getSnapshot().hasGaps]).toEqual([text, false]);
 }
 
-/** The tab writes as it does while it takes a dead connection for a working one. */
-function ignoreOutage({ front }: Tab): void {
-  const room = front.room('note') as FrontRoom;
-  vi.spyOn(room, 'repeat').mockImplementation((_, key, fields) => room.update(notes, key, fields));
-}
-
-it.each([
-  ['open', ''],
-  ['open', 'new'],
-  ['closed', ''],
-  ['closed', 'new'],
-])('an offline change leaves no gap if its tab is %s (new text: "%s")', async (how, text) => {
-  const { server, browser } = await start();
-  const tab = await openOffline(browser);
-  await tab.type(' typed');
-  if (how === 'closed') await tab.kill();
-  await server.broker.room('note').delete();
-  if (text !== '') await begin(server, text);
-  await (how === 'closed' ? sendOutbox(browser) : expectDeleted(browser, tab));
-  await expectWhole(server, text);
-});
-
 it.each(['its own tab', 'the next tab'])(
-  'a change from an unnoticed outage is removed by %s, and the new text stays',
+  'an offline change is removed by %s, and the new text stays',
   async (which) => {
     const { server, browser } = await start();
     let tab = await openOffline(browser);
-    ignoreOutage(tab);
     await tab.type(' typed');
     if (which === 'the next tab') {
       await tab.kill();
@@ -100,38 +74,12 @@ it.each(['written', 'imported'])(
       for (const { key, value } of rows)
         await room.publish(notes, { key: key === 'head' ? key : `i${key}`, value });
     const tab = await openOffline(browser);
-    const repeat = vi.spyOn(tab.front.room('note') as FrontRoom, 'repeat');
     await tab.type(' typed');
-    // A real import keeps the times of the rows, which may lie before the deletion.
-    expect(repeat).toHaveBeenCalledTimes(how === 'written' ? 1 : 0);
     await tab.kill();
     await sendOutbox(browser);
     await expectWhole(server, 'saved typed');
   },
 );
-
-it('an open document writes a change again that the erasure of its author has dropped', async () => {
-  const { server, browser } = await start();
-  const tab = await openOffline(browser);
-  await tab.type(' typed');
-  await server.broker.eraseAuthor('ada', { rows: { notes: 'keep' } });
-  const reader = await server.open('cy');
-  browser.isOffline = false;
-  tab.front.resume();
-  await expect.poll(() => (tab.clock.advance(1000), reader.text.toString())).toBe('saved typed');
-});
-
-it('a tab that opens online tells of the deletion that has dropped a change', async () => {
-  const { server, browser } = await start();
-  const tab = await openOffline(browser);
-  await tab.type(' typed');
-  await tab.kill();
-  await server.broker.room('note').delete();
-  await begin(server, 'new');
-  browser.isOffline = false;
-  await expectDeleted(browser, await browser.open());
-  await expectWhole(server, 'new');
-});
 
 it('a document that is begun offline after a deletion arrives', async () => {
   const { server, browser } = await start();
@@ -142,14 +90,4 @@ it('a document that is begun offline after a deletion arrives', async () => {
   await tab.kill();
   await sendOutbox(browser);
   await expectWhole(server, 'new text');
-});
-
-it('a change in a joined room costs the server no search for a deletion', async () => {
-  const { browser } = await start();
-  const tab = await browser.open();
-  await expect.poll(() => [stateOf(tab), tab.text.toString()]).toEqual(['joined', 'saved']);
-  const repeat = vi.spyOn(tab.front.room('note') as FrontRoom, 'repeat');
-  await tab.type(' typed');
-  await tab.provider.flush();
-  expect(repeat).not.toHaveBeenCalled();
 });

@@ -104,8 +104,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#isDoubted = doc.store.clients.size > 0;
     // The id of `doc` would do for one provider only.
     const random = new Y.Doc().clientID;
-    this.#late = new LateEdits(room, this.#rows);
-    this.#writer = new RowWriter(room, topic, random, () => this.#late.sinceMs);
+    this.#late = new LateEdits(this.#rows);
+    this.#writer = new RowWriter(room, topic, random);
     const storage = new StorageWatch(room, topic);
     this.#storage = storage;
     const title = `the document ${topic.name} of the room ${room.name}`;

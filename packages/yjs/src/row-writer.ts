@@ -56,7 +56,6 @@ export class RowWriter {
   readonly #topic: YjsTopic;
   readonly #rows: Rows<Fields>;
   readonly #firstRow: number;
-  readonly #sinceMs: () => number | undefined;
   /** Rows with a write that `#rows` does not show yet. */
   readonly #taken = new Set<string>();
   readonly #current: Filling = { key: '', bytes: Infinity };
@@ -65,15 +64,11 @@ export class RowWriter {
   #sequence = 0;
   #draftSequence = 0;
 
-  /**
-   * `random` is a positive integer that no other writer of the document has. The server drops a change if the room was
-   * deleted after the time that `sinceMs` returns.
-   */
-  constructor(room: Room, topic: YjsTopic, random: number, sinceMs: () => number | undefined) {
+  /** `random` is a positive integer that no other writer of the document has. */
+  constructor(room: Room, topic: YjsTopic, random: number) {
     [this.#room, this.#topic, this.#rows] = [room, topic, room.rows(topic)];
     this.id = `w${random.toString(36)}`;
     this.#firstRow = random % FIRST_ROWS;
-    this.#sinceMs = sinceMs;
   }
 
   add(update: Uint8Array): Promise<RoomWrite[]> {
@@ -84,7 +79,7 @@ export class RowWriter {
   addPieces(pieces: readonly Piece[], copiedMs?: number): Promise<RoomWrite[]> {
     const writes = this.#rows.get(HEAD) ? [] : [this.set(HEAD, { [FORMAT + this.id]: '' })];
     for (const piece of pieces) {
-      const sinceMs = piece.name.includes(OFFSET_MARK) ? copiedMs : this.#sinceMs();
+      const sinceMs = piece.name.includes(OFFSET_MARK) ? copiedMs : undefined;
       writes.push(this.#write(this.#placed(piece), sinceMs));
     }
     return Promise.all(writes);

@@ -61,7 +61,7 @@ export class StorageWatch {
     });
   }
 
-  /** The time with which the first refused copy or offline change was written. Both are times at which the room had the document. */
+  /** The time with which the first refused copy was written, see `addCopy`. */
   refusedCopyMs(): number | undefined {
     for (const { origin } of this.#refused()) {
       const [, time] = /^\[(\d+)]$/.exec(`${origin}`) ?? [];
