@@ -36,7 +36,7 @@ export interface StatusRequest {
 export interface StatusReply {
   /** The id of the user for whom the server has answered. A cookie may be another user's by now. */
   readonly user: string;
-  /** The rooms of the request in which the user has a file. With `tag`, a page subscribes to their erasures. Earlier servers send none. */
+  /** The rooms of the request in which the user has a file. With `tag`, a page subscribes to their erasures, or to that of one draft. Earlier servers send none. */
   readonly rooms?: readonly { readonly room: string; readonly tag: string }[] | undefined;
   /** In the order of the request. */
   readonly files: readonly {

@@ -3,6 +3,7 @@ import { fileKeyOf } from '@odradek/rooms/files/identity';
 import type { FileRef } from '@odradek/rooms/strict';
 import { describe, expect, it, vi } from 'vitest';
 import type { FrontRoom } from '../../../../packages/rooms/src/client/front/room.ts';
+import { ROOM_TAGS_MAX } from '../../../../packages/rooms/src/wire/messages.ts';
 import {
   ROOM,
   appOf,
@@ -14,6 +15,8 @@ import type { File } from './model.ts';
 import { Requests } from './requests.ts';
 
 const SOON_MS = 3000;
+/** A device asks about a draft of this age less than once a minute. */
+const RARELY_ASKED_MS = 300_000;
 
 async function start(options = {}) {
   const all = await startAttachments(appOf(), options);
@@ -58,6 +61,27 @@ describe('an erasure', () => {
       expect(bob.hasCopyOf(file)).toBe(false);
       for (const { page } of others) expect(page.received).not.toContain('erased');
       expect(others[1]!.page.sent.map(({ type }) => type)).not.toContain('copies');
+    },
+  );
+
+  it.each([
+    ['room', 'ann', { servers: 2 }],
+    ['room', 'stranger', {}],
+    ['author', 'ann', {}],
+  ])(
+    'of the kind %s reaches a draft of %s that has got a record since its device last asked (%o)',
+    async (kind, user, options) => {
+      const { world, run, put, deviceWith, erase } = await start(options);
+      const bytes = Buffer.from('draft');
+      const [owner, other] = [await deviceWith(user), await deviceWith('cy')];
+      const photo = await run(owner.attach(ROOM, 'draft.png', bytes));
+      await run(other.attach(ROOM, 'other.png', bytes));
+      await world.wait(RARELY_ASKED_MS);
+      await put('b', { photo });
+      expect(owner.hasCopyOf({ bytes } as File)).toBe(true);
+      await erase(kind);
+      expect(owner.hasCopyOf({ bytes } as File)).toBe(false);
+      expect(other.page.received).not.toContain('erased');
     },
   );
 
@@ -110,17 +134,31 @@ it('gives the tag of a room only to those who see a file there, or have attached
   const orphan = newFile('cy');
   await put('a', { photo: orphan });
   await put('a', { scan: file.ref });
-  const getsTag = (user: string, ref: FileRef) =>
+  const tagFor = (user: string, ref: FileRef) =>
     run(
       new Requests(world, user, 0).visit(async (visit) => {
         await visit.status({ files: [{ room: ROOM, key: fileKeyOf(ref) }] });
-        return visit.roomTags() !== undefined;
+        return visit.roomTags()?.[0]?.tag;
       }),
     );
-  expect(await getsTag('ann', file.ref)).toBe(true);
-  expect(await getsTag('cy', orphan)).toBe(true);
-  expect(await getsTag('bob', file.ref)).toBe(false);
-  expect(await getsTag('stranger', newFile('stranger'))).toBe(false);
+  const tag = await tagFor('ann', file.ref);
+  expect(tag).toBeDefined();
+  expect(await tagFor('cy', orphan)).toBe(tag);
+  expect(await tagFor('bob', file.ref)).toBeUndefined();
+  expect(await tagFor('stranger', newFile('stranger'))).not.toBe(tag);
+});
+
+it('keeps a tag that a page has named again, while the tags of its drafts push out older ones', async () => {
+  const { world, file, deviceWith, erase } = await start();
+  const bob = await deviceWith('bob', file);
+  const { wants } = (bob.front.room(ROOM) as FrontRoom).front;
+  const others = Array.from({ length: ROOM_TAGS_MAX }, (_, at) => `${at}`);
+  wants.send({ type: 'copies', tags: others.slice(1) });
+  wants.send(bob.page.sent.find((it) => it.type === 'copies')!);
+  wants.send({ type: 'copies', tags: others.slice(0, 1) });
+  await world.wait(SOON_MS);
+  await erase();
+  expect(bob.hasCopyOf(file)).toBe(false);
 });
 
 it('sends no subscription to a server of an earlier version', async () => {

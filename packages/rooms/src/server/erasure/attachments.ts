@@ -39,7 +39,7 @@ async function eraseAll(
     await inSteps(files, async (file) => {
       if (!(await isNeeded(file))) await contents.erase(file.room, file.id);
     });
-  await notices.announce(new Set(files.map(({ room }) => room)));
+  await notices.announce(files);
   return mayErase ? 0 : files.length;
 }
 

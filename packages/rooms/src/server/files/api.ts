@@ -45,13 +45,13 @@ export interface CopyHolder {
 
 /** Prompts pages to review their copies after an erasure. */
 export interface ErasureNotices {
-  /** Whoever knows a room's tag can learn when files are erased there. All servers of the app give the same. */
-  tagOf(room: string): string;
+  /** Whoever knows a room's tag can learn when files are erased there. With `id`, the tag tells only of that file. All servers of the app give the same. */
+  tagOf(room: string, id?: string): string;
   subscribe(page: CopyHolder, tags: readonly string[]): void;
   tagsOf(page: CopyHolder): string[] | undefined;
   unsubscribe(page: CopyHolder): void;
   /** Resolves when a crash of this server can no longer keep the notice from the others. */
-  announce(rooms: ReadonlySet<string>): Promise<void>;
+  announce(files: readonly { readonly room: string; readonly id: string }[]): Promise<void>;
 }
 
 export interface Files {

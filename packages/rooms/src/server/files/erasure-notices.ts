@@ -44,17 +44,22 @@ export class RoomErasureNotices implements ErasureNotices {
     });
   }
 
-  tagOf(room: string): string {
+  tagOf(room: string, id?: string): string {
     const digest = hmac(
       sha256,
       utf8Encode(this.#services.logs.secret),
-      utf8Encode(`room tag ${room}`),
+      utf8Encode(id === undefined ? `room tag ${room}` : `file tag ${id} ${room}`),
     );
     return bytesToHex(digest).slice(0, ROOM_TAG_DIGITS);
   }
 
   subscribe(page: CopyHolder, tags: readonly string[]): void {
-    const all = new Set([...(this.#tagsByPage.get(page) ?? []), ...tags]);
+    const all = new Set(this.#tagsByPage.get(page));
+    // A page counts a tag that it names again as its newest.
+    for (const tag of tags) {
+      all.delete(tag);
+      all.add(tag);
+    }
     this.#tagsByPage.set(page, new Set([...all].slice(-ROOM_TAGS_MAX)));
     const sinceMs = this.#services.clock.monotonicMs() - RECENT_MS;
     const missed = tags.filter((tag) => (this.#recent.get(tag) ?? -Infinity) > sinceMs);
@@ -70,9 +75,11 @@ export class RoomErasureNotices implements ErasureNotices {
     this.#tagsByPage.delete(page);
   }
 
-  async announce(rooms: ReadonlySet<string>): Promise<void> {
+  async announce(files: readonly { readonly room: string; readonly id: string }[]): Promise<void> {
     const channel = this.#channel;
-    const tags = Array.from(rooms, (room) => this.tagOf(room));
+    const tags = files.map(({ room, id }) => this.tagOf(room, id));
+    // The rooms come last, so that the files of a large erasure do not push them out of `#recent`.
+    for (const room of new Set(files.map((it) => it.room))) tags.push(this.tagOf(room));
     if (channel === undefined) return this.#receive(tags);
     for (const tag of tags) this.#unsent.add(tag);
     const isUnsent = (tag: string): boolean => this.#unsent.has(tag);

@@ -63,9 +63,13 @@ export async function statusesOf(
   }
 }
 
-export function roomTagsOf({ roomsWithFiles, parts }: Visitor): StatusReply['rooms'] {
-  if (roomsWithFiles.size === 0) return undefined;
-  return Array.from(roomsWithFiles, (room) => ({ room, tag: parts.notices.tagOf(room) }));
+export function roomTagsOf({ roomsWithFiles, drafts, parts }: Visitor): StatusReply['rooms'] {
+  const tags = Array.from(roomsWithFiles, (room) => ({ room, tag: parts.notices.tagOf(room) }));
+  // Anybody can make up a draft for any room, so its tag must tell of no other file.
+  for (const { room, key } of drafts)
+    if (!roomsWithFiles.has(room))
+      tags.push({ room, tag: parts.notices.tagOf(room, idInFileKey(key)) });
+  return tags.length > 0 ? tags : undefined;
 }
 
 async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
@@ -86,6 +90,7 @@ async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
   const mayBeOrphan = isOwner && !isGone && !roomsWithFiles.has(place.room);
   if (mayBeOrphan && (await references.firstUseMs(place.room, place.key)) !== undefined)
     roomsWithFiles.add(place.room);
+  else if (mayBeOrphan) visitor.drafts.add(place);
   return { place, status: isGone ? 'gone' : 'unknown' };
 }
 

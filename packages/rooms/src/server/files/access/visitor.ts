@@ -6,6 +6,7 @@ import type { Account } from '../../users/accounts.ts';
 import { authenticate } from '../../users/rule-evaluator.ts';
 import { Changes } from '../../waiting.ts';
 import { FileError } from '../contents/errors.ts';
+import type { FilePlace } from './api.ts';
 import type { AccessParts, Direction } from './parts.ts';
 
 /** Of the requests that wait for their turn with `authenticate`. Anybody can send them. */
@@ -22,6 +23,8 @@ export class Visitor {
   identity!: Identity;
   /** The rooms in which this request has found a file that the user may have. */
   readonly roomsWithFiles: Set<string> = new Set();
+  /** The user's own files of which this request has found no trace. */
+  readonly drafts: Set<FilePlace> = new Set();
   readonly #identify: () => Promise<Identity | undefined>;
   readonly #releases: (() => void)[] = [];
   #account: Account | undefined;
