@@ -213,3 +213,65 @@ describe('a broker', () => {
     expect(String(await failure)).toMatch(/raise group.share.max.share.sessions/);
   });
 });
+
+describe.each(['near', 'far'])('a message that a %s consumer gives back', (where) => {
+  /** The second channel is on the server of the owner. */
+  async function withOwner(
+    name: string,
+    options?: Options.AssertQueue,
+  ): Promise<readonly [ConfirmChannel, ConfirmChannel]> {
+    const [near, far] = await withQueue(name, options);
+    await near.get(name);
+    return [where === 'far' ? far : await channelAt(broker().amqp), near];
+  }
+
+  it.each([
+    ['reject', false],
+    ['reject', true],
+    ['nack', false],
+    ['recover', false],
+  ] as const)(
+    'goes to the highest priority, for which %s has made room (global prefetch: %s)',
+    async (how, isGlobal) => {
+      const name = `room-${where}-${how}-${isGlobal}`;
+      const [channel, other] = await withOwner(name);
+      const low = await collect(other, name);
+      await channel.prefetch(2, isGlobal);
+      const high = await collect(channel, name, { priority: 1 });
+      await send(other, name, ['a', 'b']);
+      await expect.poll(() => high.length).toBe(2);
+      // The owner has then been told that the consumer is full.
+      await channel.checkQueue(name);
+      if (how === 'reject') for (const it of high) channel.reject(it, true);
+      else if (how === 'nack') channel.nackAll(true);
+      else await channel.recover();
+      await expect.poll(() => high.length + low.length).toBe(4);
+      expect(textsOf(high)).toEqual(['a', 'b', 'a', 'b']);
+    },
+  );
+
+  it('overflows a full queue, although the consumer has room again', async () => {
+    const name = `refilled-${where}`;
+    const [channel, other] = await withOwner(name, { maxLength: 2 });
+    await other.prefetch(1);
+    await collect(other, name, {});
+    await send(other, name, ['held']);
+    await channel.prefetch(1);
+    const received = await collect(channel, name, {});
+    for (const text of ['a', 'b', 'c']) await send(other, name, [text]);
+    await expect.poll(() => received.length).toBe(1);
+    channel.reject(received[0]!, true);
+    await expect.poll(() => textsOf(received)).toEqual(['a', 'b']);
+  });
+
+  it('counts toward the maximum length before another consumer gets it', async () => {
+    const name = `flooded-${where}`;
+    const [channel, other] = await withOwner(name, { maxLength: 2 });
+    const received = await collect(other, name);
+    const held = await collect(channel, name, { priority: 1 });
+    for (const text of ['a', 'b', 'c']) await send(other, name, [text]);
+    await expect.poll(() => held.length).toBe(3);
+    await channel.close();
+    await expect.poll(() => textsOf(received)).toEqual(['b', 'c']);
+  });
+});

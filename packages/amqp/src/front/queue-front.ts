@@ -111,6 +111,9 @@ export class QueueFront implements Source {
 
   settle({ partition, offset }: Position, outcome: Outcome): void {
     this.#settle({ partition, offset, outcome });
+    // The owner deals a returned message at once, so it must know of the credit that the return has freed.
+    if (outcome === 'failed' || outcome === 'released')
+      for (const outlet of this.#due) this.#tellCredit(outlet);
   }
 
   async readyCount(receiver?: Receiver): Promise<number> {
@@ -202,13 +205,15 @@ export class QueueFront implements Source {
       this.#end(outlet, asAmqpError(error));
     }
     this.#due.delete(outlet);
-    const limit =
-      this.#byId.get(outlet.id) === outlet && outlet.phase !== 'asking'
-        ? outlet.newLimit()
-        : undefined;
-    if (limit !== undefined) this.#options.send({ type: 'credit', member: outlet.id, limit });
+    this.#tellCredit(outlet);
     return true;
   };
+
+  #tellCredit(outlet: Outlet): void {
+    if (this.#byId.get(outlet.id) !== outlet || outlet.phase === 'asking') return;
+    const limit = outlet.newLimit();
+    if (limit !== undefined) this.#options.send({ type: 'credit', member: outlet.id, limit });
+  }
 
   /** Returns false if it cannot deliver a message now. Throws if the consumer has lost its right. */
   #deliver(outlet: Outlet): boolean {

@@ -47,6 +47,7 @@ export class Dealer {
   readonly #goals = new Set<Goal>();
   #takenMs = 0;
   #full: { readonly sinceMs: number } | undefined;
+  #hasReturned = false;
   #isReading = false;
   #isScheduled = false;
   #isRunning = false;
@@ -99,6 +100,12 @@ export class Dealer {
     this.#parts.members.offer(entry);
   }
 
+  /** As in RabbitMQ, messages that a client gives back count toward the maximum length before any is dealt again. */
+  takeBack(entry: Entry): void {
+    this.enqueue(entry);
+    this.#hasReturned = true;
+  }
+
   /** Removes and returns all messages that no consumer has. */
   takeWaiting(): readonly Entry[] {
     const { all } = this.ready;
@@ -145,6 +152,8 @@ export class Dealer {
       this.enqueue(this.#delayed.pop()!);
       return true;
     }
+    if (this.#hasReturned && this.#dropOverflow()) return true;
+    this.#hasReturned = false;
     if (sorts && this.#take()) return true;
     const isSorting = sorts && [...this.#goals].some((goal) => !this.#isReached(goal, nowMs));
     if ((!isSorting && this.#offer(nowMs)) || this.#take() || this.#dropOne(nowMs)) return true;
@@ -239,7 +248,11 @@ export class Dealer {
     const { ready } = this;
     if (ready.size === 0) return false;
     const expired = ready.heads.find(({ expiresAtMs }) => expiresAtMs <= nowMs);
-    if (expired !== undefined) return this.#drop(expired, 'expired');
+    return expired === undefined ? this.#dropOverflow() : this.#drop(expired, 'expired');
+  }
+
+  #dropOverflow(): boolean {
+    const { ready } = this;
     const { queue } = this.#parts.context;
     const { maxLength = Infinity, maxLengthBytes = Infinity, overflow } = queue.settings;
     const isOver =

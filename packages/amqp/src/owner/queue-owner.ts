@@ -256,7 +256,8 @@ export class QueueOwner {
     if (outcome === 'failed') [entry.failures, open.isStale] = [entry.failures + 1, true];
     if (entry.failures > deliveryLimitOf(this.#context.queue))
       this.#undertaker.add(entry, 'delivery_limit');
-    else this.#dealer.enqueue(entry);
+    else if (outcome === 'unseen') this.#dealer.enqueue(entry);
+    else this.#dealer.takeBack(entry);
   }
 
   #removeFront(run: string): void {

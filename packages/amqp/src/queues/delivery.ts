@@ -44,7 +44,7 @@ export interface Source {
   detach(receiver: Receiver): void;
   /** Call this when the credit of the receiver has changed. */
   wake(receiver: Receiver): void;
-  /** A message that is given back keeps its place. */
+  /** A message that is given back keeps its place. If that frees credit, call `wake` first. */
   settle(ticket: Position, outcome: Outcome): void;
   /** The messages that no consumer has. With a receiver, those that it has refused are left out. */
   readyCount(receiver?: Receiver): Promise<number>;

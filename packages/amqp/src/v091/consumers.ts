@@ -133,17 +133,17 @@ export class Consumers implements ConsumerHost {
   settle(method: MethodOf<'basic.ack' | 'basic.nack' | 'basic.reject'>): void {
     const outcome =
       method.name === 'basic.ack' ? 'accepted' : method.requeue ? 'failed' : 'rejected';
+    if (this.#channelPrefetch > 0) this.wake();
     this.#unacknowledged.settle(
       method.deliveryTag,
       'multiple' in method && method.multiple,
       outcome,
     );
-    if (this.#channelPrefetch > 0) this.wake();
   }
 
   requeueAll(): void {
-    this.#unacknowledged.settle(0, true, 'failed');
     this.wake();
+    this.#unacknowledged.settle(0, true, 'failed');
   }
 
   async close(): Promise<void> {

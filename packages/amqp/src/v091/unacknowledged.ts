@@ -82,8 +82,8 @@ export class Unacknowledged {
       this.#messages.delete(tag);
       recipient.unacknowledgedCount -= 1;
       recipient.timeout?.settled(ticket);
-      recipient.source.settle(ticket, outcome);
       recipient.wake?.();
+      recipient.source.settle(ticket, outcome);
     }
   }
 }
