@@ -96,6 +96,11 @@ export class Model {
   readonly obscureEvents = new Set<string>();
   items: readonly Item[] = [];
   formers: readonly Former[] = [];
+  readonly #isOnDeviceOfOwner: (file: File) => boolean;
+
+  constructor(isOnDeviceOfOwner: (file: File) => boolean) {
+    this.#isOnDeviceOfOwner = isOnDeviceOfOwner;
+  }
 
   add(parts: Pick<File, 'room' | 'ref' | 'owner' | 'bytes' | 'source'>, nowMs: number): File {
     const isStored = parts.source === 'server';
@@ -188,8 +193,10 @@ export class Model {
     }
   }
 
+  /** The owner's device also uploads a copy that it has only downloaded. */
   allowUploadByDevice(file: File): void {
-    if (file.source !== 'device' || !file.statuses.includes('pending')) return;
+    if (file.source === 'forgery' || !file.statuses.includes('pending')) return;
+    if (file.source !== 'device' && !this.#isOnDeviceOfOwner(file)) return;
     allow(file, 'ready');
     file.mayHaveBytes = true;
   }

@@ -26,7 +26,9 @@ export interface Step {
 export type Operation = readonly [weight: number, run: (step: Step) => Promise<string | undefined>];
 
 export class Site {
-  readonly model = new Model();
+  readonly model: Model = new Model((file) =>
+    this.devices.some((it) => it.user === file.owner && it.hasCopyOf(file)),
+  );
   readonly layout: keyof typeof ALL_LAYOUTS;
   readonly sharesBlobs: boolean;
   readonly world: RoomsWorld;
