@@ -184,6 +184,20 @@ describe('a queue with clients on two servers', () => {
       if (ofKafka.push(value as string)) break;
     expect(ofKafka).toEqual(['second']);
   });
+
+  it('leaves a Kafka client the messages for which its own consumer has no room', async () => {
+    const [near] = await withQueue('left');
+    await send(near, 'left', numbered(10));
+    await hold(near, 'left', 4);
+    const { admin } = kafkaAt(broker().bootstrap);
+    const start = async () => (await admin.listShareGroupOffsets('left'))[0]?.startOffset;
+    await expect.poll(start).toBeGreaterThanOrEqual(4);
+    await using bus = await connect({ host: createClientHost(), brokers: broker().bootstrap });
+    const ofKafka: unknown[] = [];
+    for await (const { value } of bus.queue('left', { group: 'left' }))
+      if (ofKafka.push(value) && value === 9) break;
+    expect(ofKafka).toEqual([4, 5, 6, 7, 8, 9]);
+  });
 });
 
 describe('a broker', () => {

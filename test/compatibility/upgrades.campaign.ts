@@ -144,7 +144,7 @@ it('keeps the open messages of an AMQP queue while brokers of 6369e661 serve it,
   const held = await collect(later, 'work', {});
   await until(() => held.length === 4);
   const rest = await collect(earlier, 'work');
-  await until(() => rest.length === 6);
+  await expect.poll(() => textsOf(rest)).toEqual(numbered(10).slice(4));
   // The earlier brokers delete finished records every 20 seconds, and know nothing of the ledger.
   await pause(25_000);
   await restart(2);

@@ -64,7 +64,13 @@ export class Intake {
     this.#locks.set(key, [...(this.#locks.get(key) ?? []), taken]);
   }
 
-  /** Call this when the message is finished, or in the stored ledger. */
+  /** Call this when the message is in the stored ledger. */
+  handOver(key: number): void {
+    for (const taken of this.#locks.get(key) ?? []) this.#membership?.feed?.handOver(taken);
+    this.#locks.delete(key);
+  }
+
+  /** Call this when the message is finished. */
   accept(key: number): void {
     for (const taken of this.#locks.get(key) ?? [])
       this.#membership?.feed?.finish(taken, 'accepted');

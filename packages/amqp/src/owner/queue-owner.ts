@@ -288,7 +288,7 @@ export class QueueOwner {
     }
     // A successor has not seen this ledger, so the share group must keep the messages.
     if (!isOwner()) return;
-    for (const key of locked) this.#intake.accept(key);
+    for (const key of locked) this.#intake.handOver(key);
     for (const [run, count] of counts) {
       const left = (this.#unconfirmed.get(run) ?? 0) - count;
       if (count === 0 || left < 0) continue;

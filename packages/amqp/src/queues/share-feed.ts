@@ -110,6 +110,12 @@ export class ShareFeed implements Feed<QueueRecord> {
     this.#consumer.finish(taken, ACKNOWLEDGEMENTS[outcome]);
   }
 
+  /** Accepts a record that no consumer has finished yet. That is no sign that the consumers will ask for more. */
+  handOver(taken: QueueRecord): void {
+    this.#held -= 1;
+    this.#consumer.finish(taken, ACKNOWLEDGEMENTS.accepted);
+  }
+
   /** The broker learns of finished records with a delay. So the records behind the last taken one are a second limit. */
   async backlog(): Promise<number> {
     let unfinished = 0;
