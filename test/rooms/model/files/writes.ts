@@ -63,7 +63,10 @@ function verdictOn({ model }: Site, user: string, write: Write, span: Span): boo
 
 function apply({ model }: Site, user: string, write: Write, span: Span): void {
   const { kind, table, value } = write;
-  const before = model.at(write)?.value;
+  const item = model.at(write);
+  // The deletion of a hidden row is accepted like that of a missing one, and changes nothing.
+  if (value === null && item && !model.shown(user, item)) return;
+  const before = item?.value;
   if (kind === 'move') {
     const source = model.at({ ...write, key: write.from! });
     if (source) model.set(source, { ...source.value, photo: null }, span);
