@@ -156,10 +156,13 @@ it.each([
   await provider.destroy();
 });
 
-it('a write that names several pending writes of its row is stored', async () => {
+it.each([
+  ['earlier-writes-eafba459', /\[\[-?\d+,\d+,\d+,2,1]]/],
+  ['relied-writes-b5e63ac6', /,3,2,0,-1]]/],
+])('a write that names several pending writes of its row is stored: %s', async (name, origin) => {
   const { app, staff } = staffOf(product);
-  const { data, connect, shop } = await start('earlier-writes-eafba459', app);
-  expect(data.tables).toMatch(/\[\[-?\d+,\d+,\d+,2,1]]/);
+  const { data, connect, shop } = await start(name, app);
+  expect(data.tables).toMatch(origin);
   await (await connect(await storageWith(data.tables))).front.flush();
   expect((await shop.get(staff, 'ann'))?.value).toEqual({ name: 'Annie', salary: 5 });
 });

@@ -1,5 +1,5 @@
 /** Tests a document whose earlier changes are lost both in a restore and with a browser's storage. */
-import { RoomError } from '@odradek/rooms';
+import { RoomError, type RefusedWrite } from '@odradek/rooms';
 import { RoomProvider } from '@odradek/yjs';
 import type { FrontRoom } from '@odradek/rooms/client';
 import { describe, expect, it, vi } from 'vitest';
@@ -267,7 +267,7 @@ describe('after the storage was cleared', () => {
     /** The change and the copy are refused, and then the user may write again. */
     async function startRefused() {
       const { server, tab } = await start();
-      const told = vi.fn();
+      const told = vi.fn<(write: RefusedWrite) => void>();
       tab.front.onRefused(told);
       server.readers.add('ada');
       await tab.clearStorage();

@@ -46,6 +46,23 @@ async function startClient({ product, url }, query = '') {
   return { front, session, dumps, options, room: front.room('shop') };
 }
 
+/** Leaves pending updates of one row under a view. */
+async function renameOffline(stage, names) {
+  const { staff } = stage.product.staffOf(stage.product.rooms);
+  await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+  const { front, session, dumps, room } = await startClient(stage);
+  const rows = room.rows(staff);
+  rows.subscribe(() => {});
+  await until(() => rows.get('ann') !== undefined);
+  await session.close();
+  for (const name of names) {
+    await room.update(staff, 'ann', { name });
+    await until(() => rows.get('ann').value.name === name);
+  }
+  await front.close();
+  return { tables: dumps.at(-1) };
+}
+
 const FILLERS = {
   /** A storage that knows its app, with an unsent write. */
   async 'own-app'(stage) {
@@ -253,22 +270,10 @@ const FILLERS = {
     return { tables: cleared.dumps.at(-1) };
   },
 
-  /** Three pending updates of one row under a view. */
-  async 'earlier-writes'(stage) {
-    const { staff } = stage.product.staffOf(stage.product.rooms);
-    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
-    const { front, session, dumps, room } = await startClient(stage);
-    const rows = room.rows(staff);
-    rows.subscribe(() => {});
-    await until(() => rows.get('ann') !== undefined);
-    await session.close();
-    for (const name of ['Anna', 'Anne', 'Annie']) {
-      await room.update(staff, 'ann', { name });
-      await until(() => rows.get('ann').value.name === name);
-    }
-    await front.close();
-    return { tables: dumps.at(-1) };
-  },
+  'earlier-writes': (stage) => renameOffline(stage, ['Anna', 'Anne', 'Annie']),
+
+  /** More pending updates than a write names one by one. */
+  'relied-writes': (stage) => renameOffline(stage, [...'ABCDEFGHI', 'Annie']),
 
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
@@ -313,6 +318,7 @@ async function make(kind, writeProgram) {
   const describe = {
     answers: product.shelfOf,
     'earlier-writes': product.staffOf,
+    'relied-writes': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
     'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),
