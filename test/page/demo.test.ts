@@ -293,7 +293,8 @@ describe('the demo', () => {
     await page.getByRole('list', { name: 'States' }).waitFor();
     await page.evaluate(axe.source);
     for (const colorScheme of ['light', 'dark'] as const) {
-      await page.emulateMedia({ colorScheme });
+      // Otherwise the contrast could be measured while a background still fades to the new colours.
+      await page.emulateMedia({ colorScheme, reducedMotion: 'reduce' });
       for (const width of [1280, 400]) {
         await page.setViewportSize({ width, height: 860 });
         await screenshot(page, `${colorScheme}-${width}`);
