@@ -13,6 +13,7 @@ import {
   type RoomsWorld,
 } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
+import { askForUser } from '../../packages/rooms/src/client/session/ask-server.ts';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
 import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
@@ -57,6 +58,16 @@ async function startEarlier(world: RoomsWorld) {
   );
   return server;
 }
+
+it('tells a page whose token it has', async () => {
+  const world = await startBoard(appOf(defineApp), { servers: 1 });
+  await world.result(world.servers[0]!.stop());
+  await startEarlier(world);
+  const { process, cluster } = startClient(world.environment, 'tab', 'tab');
+  const dial = () =>
+    world.network.dialFrom(process)({ host: world.servers[0]!.machine, port: ROOMS_PORT });
+  expect(await world.result(askForUser({ clock: cluster.host.clock, dial }))).toBe('ann');
+});
 
 it('an erasure names it, because it cannot confirm', async () => {
   const world = await startBoard(appOf(defineApp), { servers: 2, sharesPartitions: false });

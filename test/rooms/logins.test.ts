@@ -1,7 +1,8 @@
 /** Tests tabs that differ in their tokens, their servers or their users. */
 import type { IncomingMessage } from 'node:http';
 import type { BrowserContext, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import type { PageSnapshot } from '../../packages/web/src/rooms/page-api.ts';
 import { serveSite } from '../../scripts/first-record/site.mjs';
 import { patientContext } from '../support/patient-context.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
@@ -71,16 +72,46 @@ it('a tab that has opened offline closes its rooms if its token leads to another
   expect(await call(leader, 'status')).toMatchObject({ connection: 'online' });
 });
 
+it.each(['websocket', 'http'])(
+  'over %s, a tab with a new token shares the storage of an open tab only if it has the same user',
+  async (transport) => {
+    await using context = await patientContext(browser);
+    onTestFinished(() => void (site.login.id = 'ann'));
+    const seen = [];
+    for (const [token, user] of ['ann', 'ann', 'bob'].entries()) {
+      site.login.id = user;
+      const tab = await site.visit(context, 'app');
+      const options = JSON.stringify({ url: `/bus?token=${token}`, transport });
+      await tab.evaluate(`app.open(undefined, 'over-${transport}', ${options})`);
+      const { user: shown, isDurable } = await call<PageSnapshot>(tab, 'status');
+      seen.push([shown?.id === 'ann', isDurable]);
+      await expect.poll(() => call(tab, 'status')).toMatchObject({ user: { id: user } });
+    }
+    expect(seen.slice(1)).toEqual([
+      [true, true],
+      [false, true],
+    ]);
+  },
+);
+
 describe('with a JSON Web Token in the url, and without the option `user`', () => {
   afterEach(() => {
     site.login.id = 'ann';
     site.setOnline(true);
   });
 
-  async function openAs(context: BrowserContext, user: string, room: string): Promise<Page> {
+  const tokenWith = (claims: object): string =>
+    `e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.secret`;
+
+  async function openAs(
+    context: BrowserContext,
+    user: string,
+    room: string,
+    token = tokenOf(user),
+  ): Promise<Page> {
     site.login.id = user;
     const tab = await site.visit(context, 'app');
-    await tab.evaluate(`app.open(undefined, '${room}', { url: '/bus?token=${tokenOf(user)}' })`);
+    await tab.evaluate(`app.open(undefined, '${room}', { url: '/bus?token=${token}' })`);
     return tab;
   }
 
@@ -141,6 +172,44 @@ describe('with a JSON Web Token in the url, and without the option `user`', () =
       await expect.poll(() => site.stored(room)).toBe('of ann');
     },
   );
+
+  /** Ann writes on a first visit. Then she opens a tab with the token offline, and that tab connects. */
+  async function returnWith(context: BrowserContext, room: string, token: string): Promise<Page> {
+    site.setOnline(false);
+    const first = await openAs(context, 'ann', room);
+    await call(first, 'publish', 'first');
+    await first.close();
+    const tab = await openAs(context, 'ann', room, token);
+    expect(await call(tab, 'status')).toMatchObject({ pending: 0, isDurable: false });
+    site.setOnline(true);
+    await tab.evaluate('app.opened.resume()');
+    return tab;
+  }
+
+  it('the writes of a first visit go to `onRefused` if their user returns with another audience', async () => {
+    await using context = await patientContext(browser);
+    const token = tokenWith({ sub: 'ann', aud: 'other' });
+    const keptOut = await returnWith(context, 'audience', token);
+    await expect.poll(() => call(keptOut, 'status')).toMatchObject({ connection: 'online' });
+    await keptOut.close();
+    const tab = await openAs(context, 'ann', 'audience', token);
+    const refused = await tab.evaluate(`new Promise((resolve) => app.room.onRefused(resolve))
+      .then(({ value, errorName }) => [value, errorName])`);
+    expect(refused).toEqual(['first', 'OtherApp']);
+  });
+
+  it('the writes of a first visit are sent with their own subject, although their user has come with another', async () => {
+    await using context = await patientContext(browser);
+    const keptOut = await returnWith(context, 'subject', tokenOf('ann at work'));
+    await expect.poll(() => call(keptOut, 'status')).toMatchObject({ closed: 'otherUser' });
+    await keptOut.close();
+    const atWork = await openAs(context, 'ann', 'subject', tokenOf('ann at work'));
+    await atWork.evaluate('app.opened.flush()');
+    await atWork.close();
+    expect(await site.stored('subject')).toBe('');
+    await (await openAs(context, 'ann', 'subject')).evaluate('app.opened.flush()');
+    expect(await site.stored('subject')).toBe('first');
+  });
 });
 
 it('a tab leaves the lead to one of an earlier release only while it has no token', async () => {

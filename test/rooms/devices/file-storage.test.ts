@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, rmSync } from 'node:fs';
-import type { Dial } from '@odradek/ports';
+import type { Connection, Dial } from '@odradek/ports';
 import { expect, it, onTestFinished } from 'vitest';
 import { UnsentRecords } from '../../../packages/node/src/entries/app.ts';
 import { startBroker } from '../../../packages/node/src/entries/broker.ts';
@@ -61,6 +61,37 @@ it('keeps the writes of a first visit for their user while another one comes', a
     await expect.poll(rooms.getSnapshot).toMatchObject({ connection: 'online', pending: 0 });
     expect(await authors()).toEqual(expected);
   }
+});
+
+it('sends and counts what a user has written after a start without `user`', async () => {
+  const folder = stage.folder();
+  const options = { ...optionsIn(folder), url: `${stage.site.url}?token=${tokenOf('ann')}` };
+  const room = 'team/ann+bob+further';
+  let isUp = true;
+  const connections: Connection[] = [];
+  const direct = await dialerInNode(options.url, {});
+  const dial: Dial = async () => {
+    if (!isUp) throw new Error('no network');
+    connections.push(await direct());
+    return connections.at(-1)!;
+  };
+  const { openRooms } = options.storage as unknown as RoomsOpener;
+  await (await open({ ...options, user: 'ann' })).close();
+  const guest = await openRooms(options, dial);
+  await expect.poll(guest.getSnapshot).toMatchObject({ connection: 'online' });
+  isUp = false;
+  for (const connection of connections) connection.destroy();
+  await guest.room(room).publish('messages', { value: 'left behind' });
+  await guest.close();
+
+  const rooms = await openRooms({ ...options, user: 'ann' }, dial);
+  await expect(rooms.signOut()).rejects.toMatchObject({ name: 'UnsentRecords', pending: 1 });
+  expect(rooms.getSnapshot().pending).toBe(1);
+  isUp = true;
+  await rooms.flush();
+  expect(await stage.broker.room(room).read(messages)).toMatchObject([{ author: 'ann' }]);
+  await rooms.signOut();
+  expect(textIn(folder)).not.toContain('left behind');
 });
 
 it('takes no write after its folder was deleted', async () => {

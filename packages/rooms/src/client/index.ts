@@ -13,7 +13,7 @@ export { LINK_VERSION } from './link.ts';
 export type { LinkEnd, ToFront, ToSession } from './link.ts';
 export { observerOf } from './observer.ts';
 export { claimStorage } from './session/own-app.ts';
-export { OTHER_TOKEN } from './session/own-token.ts';
+export { OTHER_SUBJECT, OTHER_TOKEN, hasClaimsOf } from './session/own-token.ts';
 export type { Claim } from './session/own-app.ts';
 export { hasToken, madeAtOf } from './session/url-parameters.ts';
 export { RoomSession } from './session/session.ts';

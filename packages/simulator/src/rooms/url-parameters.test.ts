@@ -12,7 +12,7 @@ const LONG = 'f'.repeat(20);
 
 /** A query with the value `other` leads to a second app, and one with `silent` to no server. */
 async function start(isOtherNew = false) {
-  const { world } = await startTestWorld({ servers: 1 });
+  const { world, rules } = await startTestWorld({ servers: 1 });
   let otherRules: Rules | undefined;
   async function startOther() {
     const started = await startTestWorld({ seed: 2, beside: { world, prefix: 'x' } });
@@ -65,6 +65,7 @@ async function start(isOtherNew = false) {
 
   return {
     world,
+    rules,
     other,
     otherRules: () => otherRules!,
     page,
@@ -338,6 +339,7 @@ it('keeps its data from the app of a token with other claims', async () => {
 
 it.each([
   ['another subject', queryWith({ sub: 'bob' }), false],
+  ['the same subject of another issuer', queryWith({ iss: 'https://other.example' }), false],
   ['no claims, beside another tab', 'token=opaque', true],
 ])('shows no data online at the token of another user with %s', async (_, query, hasOtherTab) => {
   const { page, visit, open } = await start();
@@ -345,6 +347,14 @@ it.each([
   expect((await open(query, hasOtherTab)).reason).toBeUndefined();
   page.user = 'bob';
   expect((await open(query, hasOtherTab)).reason).toContain('is not known to be the same');
+});
+
+it('shares no session with a tab whose new token the server does not take', async () => {
+  const { page, rules, visit, open } = await start();
+  await visit('token=1');
+  page.user = 'bob';
+  rules.banned.add('bob');
+  expect((await open('token=2', true)).reason).toContain('is not known to be the same');
 });
 
 it.each([false, true])(

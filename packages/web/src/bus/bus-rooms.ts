@@ -3,7 +3,8 @@ import type { PageSnapshot } from '../rooms/page-api.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
 import type { UplinkSnapshot } from './uplink.ts';
 
-export { PageRooms, countFilesOf, countUnsentIn } from '../rooms/page-rooms.ts';
+export { PageRooms } from '../rooms/page-rooms.ts';
+export { storeReaderOf } from '../rooms/unopened-store.ts';
 export { earlyCalls } from './stand-in.ts';
 
 const TOPICS_MAX = 100;

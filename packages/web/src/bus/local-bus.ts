@@ -8,7 +8,7 @@ import { preloadClient } from '@odradek/client/preload';
 import { ErrorCode } from '@odradek/protocol/core';
 import { AllWishes } from '../mirror/all-wishes.ts';
 import { toSelection } from '../mirror/selection.ts';
-import type { Unsent } from '../users/user-data.ts';
+import type { Unsent } from '../users/data-part.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { shareWithoutPreload } from '../worker/share-broker.ts';
 import type { SharedBroker } from '../worker/share-broker.ts';

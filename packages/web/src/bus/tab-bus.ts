@@ -9,8 +9,6 @@ import { WAIT_OPTIONS } from '@odradek/client/retry';
 import type { AbortSignalLike } from '@odradek/ports';
 import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';
-import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
-import { hasOpfsVolume } from '@odradek/storage/find-opfs';
 import { IdlePreload } from '../idle-preload.ts';
 import { Composed } from '../listeners.ts';
 import { isWantedBy, SELECTION_OPTIONS, toSelection } from '../mirror/selection.ts';
@@ -18,12 +16,12 @@ import type { MirrorSelection } from '../mirror/selection.ts';
 import { originStorage } from '../origin-storage.ts';
 import type { PageRooms } from '../rooms/page-rooms.ts';
 import { pause } from '../timing.ts';
-import { roomDatabaseOf } from '../users/page-storage.ts';
-import { hasDatabase } from '../users/register-database.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 import { openAsUser } from '../users/user-data.ts';
-import type { Unsent, UserData } from '../users/user-data.ts';
+import type { UserData } from '../users/user-data.ts';
+import type { Unsent } from '../users/data-part.ts';
 import type * as BusRooms from './bus-rooms.ts';
+import { countRoomsOf, hasBroker, readerOf, reportRefused } from './further-buses.ts';
 import { LateBus } from './late-bus.ts';
 import { loaded } from './loaded.ts';
 import type { OpenBusOptions } from './options.ts';
@@ -76,17 +74,22 @@ export class TabBus extends LateBus {
     isLate: boolean,
     ofRooms?: typeof BusRooms,
   ): Promise<TabBus> {
-    return openAsUser(options, isLate, async (data) => {
+    return openAsUser<TabBus>(options, isLate, readerOf(options), async (data, main) => {
       const bus = new TabBus(options, data, ofRooms);
       try {
         const client = isLate ? undefined : bus.open();
-        bus.#rooms = await ofRooms?.PageRooms.open({ ...options, url: options.rooms! }, data);
+        bus.#rooms = await ofRooms?.PageRooms.open(
+          { ...options, url: options.rooms! },
+          data,
+          main && main.#rooms,
+        );
         await client;
       } catch (error) {
         await bus.stop();
         throw error;
       }
       bus.#begin(isLate);
+      if (main && bus.outbox) void reportRefused(bus.outbox, options);
       return bus;
     });
   }
@@ -338,16 +341,11 @@ export class TabBus extends LateBus {
     const name = this.storageName;
     await Promise.allSettled(this.#publishing);
     if (!navigator.locks || (this.#data.guard.options.register.failure && this.#rooms)) return [];
-    const database = roomDatabaseOf(name);
-    const hasBroker =
-      this.opening ??
-      ((await hasOpfsVolume(name)) || (await hasIndexedDbVolume(`odradek/${name}`)));
-    const ofTopics = hasBroker
-      ? await this.open().then(() => this.broker!.unsent(this.cluster))
-      : [];
-    if (this.#rooms || !(await hasDatabase(database))) return ofTopics;
-    const { countFilesOf, countUnsentIn } = await loaded('rooms', import('./bus-rooms.ts'));
-    return [...ofTopics, await countUnsentIn(database), ...(await countFilesOf(name))];
+    const ofTopics =
+      (this.opening ?? (await hasBroker(name)))
+        ? await this.open().then(() => this.broker!.unsent(this.cluster))
+        : [];
+    return this.#rooms ? ofTopics : [...ofTopics, ...(await countRoomsOf(name))];
   }
 
   #uplinked(): Uplink {

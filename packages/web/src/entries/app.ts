@@ -3,6 +3,7 @@ import { checkRoomsOptions } from '../rooms/check-options.ts';
 import type { RoomsOpener } from '../rooms/device-rooms.ts';
 import type { OpenRoomsOptions, Rooms } from '../rooms/page-api.ts';
 import { PageRooms } from '../rooms/page-rooms.ts';
+import { storeReaderOf } from '../rooms/unopened-store.ts';
 import { openAsUser } from '../users/user-data.ts';
 
 export * from '@odradek/rooms/strict';
@@ -33,5 +34,7 @@ export type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 export async function openRooms(options: OpenRoomsOptions): Promise<Rooms> {
   checkRoomsOptions(options);
   if (options.storage) return (options.storage as unknown as RoomsOpener).openRooms(options);
-  return openAsUser(options, true, (data) => PageRooms.open(options, data)) as Promise<never>;
+  return openAsUser<PageRooms>(options, true, storeReaderOf(options.url), (data, main) =>
+    PageRooms.open(options, data, main),
+  ) as Promise<never>;
 }

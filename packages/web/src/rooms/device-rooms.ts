@@ -1,10 +1,12 @@
 /** `openRooms` with the option `storage`. That option brings this code along, so other pages do not load it. */
 import { AuthenticationFailed } from '@odradek/client/client-errors';
 import type { Dial } from '@odradek/ports';
-import { countUnsentFiles } from '@odradek/rooms/client';
-import type { ClosableStorage, StorageAdapter } from '@odradek/rooms/client';
+import { countUnsent, countUnsentFiles, hasClaimsOf } from '@odradek/rooms/client';
+import type { ClosableStorage, RoomStorage, StorageAdapter } from '@odradek/rooms/client';
 import { AdapterFiles } from '../files/adapter-files.ts';
 import { toConsole } from '../listeners.ts';
+import type { Unsent } from '../users/data-part.ts';
+import type { StoreReader } from '../users/further-stores.ts';
 import { openStore } from '../users/open-store.ts';
 import { UserData } from '../users/user-data.ts';
 import { UserGuard } from '../users/user-guard.ts';
@@ -22,6 +24,13 @@ export interface RoomsOpener {
     dialAt?: OwnDial['dialAt'],
     fetch?: OwnDial['fetch'],
   ): Promise<Rooms>;
+}
+
+interface Device {
+  readonly adapter: StorageAdapter;
+  readonly options: OpenRoomsOptions;
+  readonly host: ReturnType<typeof hostOf>;
+  readonly own: OwnDial | undefined;
 }
 
 const NAME = /^\w[\w.-]{0,99}$/;
@@ -70,8 +79,29 @@ function check(options: OpenRoomsOptions): void {
     );
 }
 
+const countFiles = async (files: AdapterFiles): Promise<Unsent[]> =>
+  (await files.exists()) ? [await countUnsentFiles(files)] : [];
+
+function readerOf(adapter: StorageAdapter, address: string): StoreReader {
+  async function readIn<T>(name: string, read: (storage: RoomStorage) => Promise<T>): Promise<T> {
+    const storage = await adapter.open(name);
+    return read(storage).finally(() => storage.close());
+  }
+  return {
+    count: (storageName) =>
+      readIn(storageName, async (storage) => {
+        const files = new AdapterFiles(adapter, storageName, storage);
+        const ofFiles = await countFiles(files).finally(() => files.close());
+        return [await countUnsent(storage), ...ofFiles];
+      }),
+    mayHaveMore: async () => false,
+    isOfToken: (storageName) => readIn(storageName, (storage) => hasClaimsOf(storage, address)),
+  };
+}
+
 class DeviceRooms extends PageRooms {
-  #release!: () => Promise<void>;
+  /** They run in this order when the rooms have stopped, even if one of them fails. */
+  readonly #releases: (() => Promise<void>)[] = [];
   #stopping: Promise<void> | undefined;
 
   static async openIn(
@@ -82,32 +112,64 @@ class DeviceRooms extends PageRooms {
   ): Promise<DeviceRooms> {
     const host = hostOf(options, own);
     const register = await StoredRegister.open(options.name, adapter);
-    let storage: ClosableStorage | undefined;
-    let files: AdapterFiles | undefined;
+    const who = { ...options, register };
+    const report = options.onError ?? toConsole;
+    const open = (data: UserData, main?: DeviceRooms): Promise<DeviceRooms> =>
+      DeviceRooms.#openStore({ adapter, options, host, own }, data, main);
     let guard: UserGuard | undefined;
-    let rooms: DeviceRooms | undefined;
     const release = async (): Promise<void> => {
-      guard?.close();
       try {
-        await Promise.resolve(files?.close()).finally(() => storage?.close());
         if (guard?.lockout?.reason === 'signedOut') await register.finishSignOuts();
       } finally {
         await register.close();
       }
     };
     try {
-      await register.finishSignOuts().catch(options.onError ?? toConsole);
-      const who = { ...options, register };
-      const chosen = await openStore(who);
-      storage = await adapter.open(chosen.store.storageName);
-      guard = new UserGuard(who, chosen);
+      await register.finishSignOuts().catch(report);
+      guard = new UserGuard(who, await openStore(who));
+      const data = new UserData(guard);
+      const rooms = await open(data);
+      rooms.#releases.push(release);
+      data.openFurther({
+        ...readerOf(adapter, host.address),
+        report,
+        async open(store) {
+          const further = new UserData(new UserGuard(who, store));
+          return { client: await open(further, rooms), data: further };
+        },
+      });
+      return rooms;
+    } catch (error) {
+      await release().catch(() => {});
+      // The token is that of another user, whose storage is chosen now.
+      if (repeats > 0 && guard?.lockout?.reason === 'otherUser')
+        return DeviceRooms.openIn(adapter, options, own, repeats - 1);
+      throw error;
+    }
+  }
+
+  static async #openStore(
+    { adapter, options, host, own }: Device,
+    data: UserData,
+    main?: DeviceRooms,
+  ): Promise<DeviceRooms> {
+    const { guard } = data;
+    let storage: ClosableStorage | undefined;
+    let files: AdapterFiles | undefined;
+    let rooms: DeviceRooms | undefined;
+    const release = async (): Promise<void> => {
+      guard.close();
+      await Promise.resolve(files?.close()).finally(() => storage?.close());
+    };
+    try {
+      storage = await adapter.open(guard.storageName);
       const claim = claimOf(host, guard);
       await assertOwnApp(storage, claim);
-      const data = new UserData(guard);
-      files = new AdapterFiles(adapter, chosen.store.storageName, storage);
+      files = new AdapterFiles(adapter, guard.storageName, storage);
       const home = { storage: files, fetch: own?.fetch };
       const opened = (rooms = new DeviceRooms(options, data, storage, host, claim, home));
-      opened.#release = release;
+      opened.#releases.push(release);
+      main?.include(opened);
       await opened.runAlone(() => void opened.giveWay());
       // Its first snapshot then counts the stored writes.
       await opened.front.outbox.unsent();
@@ -115,22 +177,22 @@ class DeviceRooms extends PageRooms {
       data.parts.push({
         unsent: async () => [
           await opened.front.outbox.unsent(),
-          ...((await home.storage.exists()) ? [await countUnsentFiles(home.storage)] : []),
+          ...(await countFiles(home.storage)),
         ],
         stop: () => opened.stop(),
       });
       return opened;
     } catch (error) {
       await (rooms?.stop() ?? release()).catch(() => {});
-      // The token is that of another user, whose storage is chosen now.
-      if (repeats > 0 && !rooms && guard?.lockout?.reason === 'otherUser')
-        return DeviceRooms.openIn(adapter, options, own, repeats - 1);
       throw error;
     }
   }
 
   override stop(): Promise<void> {
-    return (this.#stopping ??= super.stop().finally(this.#release));
+    return (this.#stopping ??= this.#releases.reduce(
+      (last, next) => last.finally(next),
+      super.stop(),
+    ));
   }
 
   /** Never rejects: a failure belongs to whoever calls `close`. */

@@ -3,10 +3,9 @@ import { asyncDispose } from '@odradek/ports';
 import type { Connection, Dial } from '@odradek/ports';
 import { MemoryStorage, RoomError, RoomFront, RoomSession } from '@odradek/rooms/client';
 import {
+  OTHER_SUBJECT,
   OTHER_TOKEN,
   claimStorage,
-  countUnsent,
-  countUnsentFiles,
   hasToken,
   linkDirectly,
   madeAtOf,
@@ -21,8 +20,8 @@ import { Composed, toConsole } from '../listeners.ts';
 import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
 import { fileDatabaseOf, hasNotes, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
-import { hasDatabase } from '../users/register-database.ts';
-import type { Unsent, UserData } from '../users/user-data.ts';
+import type { UserData } from '../users/user-data.ts';
+import type { Unsent } from '../users/data-part.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { watchIdleUploads } from './idle-uploads.ts';
 import { LastWrites } from './last-writes.ts';
@@ -30,6 +29,7 @@ import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
 import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
 import { SharedSession } from './shared-session.ts';
+import { countFilesOf, countWritesOf, readIn } from './unopened-store.ts';
 
 type Options = Omit<OpenRoomsOptions, 'storage'> & { readonly network?: BusNetwork };
 
@@ -73,8 +73,12 @@ export function hostOf({ url = '/bus', transport, network }: Options, own?: OwnD
   };
 }
 
-/** `unconfirmed` is the address, until a server has confirmed that it leads to the storage's app. */
-export type PageClaim = Claim & { unconfirmed: MadeAt | undefined };
+export interface PageClaim extends Claim {
+  /** The address, until a server has confirmed that it leads to the storage's app. */
+  unconfirmed: MadeAt | undefined;
+  /** Why the tab may not use the storage. */
+  refusal?: string | undefined;
+}
 
 export const claimOf = (claim: Claim, guard: UserGuard): PageClaim => ({
   ...claim,
@@ -94,6 +98,7 @@ export async function assertOwnApp(
 ): Promise<void> {
   const onConfirmed = (): void => (claim.unconfirmed = undefined);
   const reason = await claimStorage(storage, { ...claim, isWelcomed, onConfirmed });
+  claim.refusal = reason;
   if (reason) throw new RoomError({ errorName: 'OtherApp', reason });
 }
 
@@ -107,20 +112,6 @@ async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<un
   const problem = await trying;
   // The page does not wait for a storage that hangs, but its writes do.
   return problem === LATE ? undefined : (problem ?? claiming);
-}
-
-function readIn<T>(name: string, read: (storage: RoomStorage) => Promise<T>): Promise<T> {
-  const database = new RoomDatabase(name);
-  return read(database).finally(() => database.close());
-}
-
-/** Counts the writes in a database that this tab does not use. */
-export const countUnsentIn = (name: string): Promise<Unsent> => readIn(name, countUnsent);
-
-/** Counts the files that are not uploaded. It does not create their database. */
-export async function countFilesOf(storageName: string): Promise<Unsent[]> {
-  const name = fileDatabaseOf(storageName);
-  return (await hasDatabase(name)) ? [await readIn(name, countUnsentFiles)] : [];
 }
 
 export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
@@ -142,19 +133,24 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
   protected storageProblem: string | undefined;
   #losses: readonly string[] = [];
-  /** Whether the tab works without storage because of its token. */
-  #isKeptOut = false;
+  /** The `refusal` of the claim, if the tab works without storage because of it. */
+  #keptOutBy: string | undefined;
+  /** The rooms of the user's further stores (further-stores.ts). */
+  readonly #further = new Set<RoomFront>();
   #closing: Promise<void> | undefined;
 
-  /** Throws RangeError for an invalid address or transport. */
-  static async open(options: Options, data: UserData): Promise<PageRooms> {
+  /**
+   * Throws RangeError for an invalid address or transport.
+   *
+   * @param main - the rooms that the app uses, if these are those of a further store
+   */
+  static async open(options: Options, data: UserData, main?: PageRooms): Promise<PageRooms> {
     const {
       storageName,
       options: { register },
     } = data.guard;
     const host = hostOf(options);
-    const name = roomDatabaseOf(storageName);
-    const database = new RoomDatabase(name);
+    const database = new RoomDatabase(roomDatabaseOf(storageName));
     const isShared = async (): Promise<boolean> =>
       (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
     const hasLeftWrites = (): boolean => hasNotes(storageName);
@@ -172,14 +168,13 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       claim,
       { storageName, lack },
     );
+    main?.include(rooms);
     if (lack === undefined) await soon(rooms.#share(database));
-    else await rooms.#goAlone(lack);
+    else await rooms.#goAlone(lack, claim);
     const unsent = async (): Promise<Unsent[]> => [
       await rooms.front.outbox.unsent(),
       // A full storage still has the writes of earlier visits.
-      ...(lack && !register.failure && (await hasDatabase(name))
-        ? [await countUnsentIn(name)]
-        : []),
+      ...(lack && !register.failure ? await countWritesOf(storageName) : []),
       ...(register.failure ? [] : await countFilesOf(storageName)),
       // Without a storage, this tab's files are in its memory.
       ...(lack && rooms.front.files.part ? [rooms.front.files.part.unsent()] : []),
@@ -229,21 +224,21 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const hasFiles = async (): Promise<boolean> => {
       if (files.storage) return (await files.storage.exists()) && needsFileCode(files.storage);
       if (!files.storageName || data.guard.options.register.failure) return false;
-      const database = fileDatabaseOf(files.storageName);
-      return (await hasDatabase(database)) && readIn(database, needsFileCode);
+      return !!(await readIn(fileDatabaseOf(files.storageName), needsFileCode));
     };
     this.#cleanUps.push(watchIdleUploads(host.clock, hasFiles, (error) => this.#report(error)));
   }
 
   readonly room: Rooms['room'] = (name) => this.front.room(name);
   readonly onRefused: Rooms['onRefused'] = (listener) => this.front.onRefused(listener);
-  readonly flush: Rooms['flush'] = (options) => this.front.flush(options);
+  readonly flush: Rooms['flush'] = async (options) =>
+    void (await Promise.all([this.front.flush(options), this.#data.further?.flush(options)]));
   readonly signOut: Rooms['signOut'] = (options) => this.#data.signOut(options);
 
   /** An application calls this after a login, which may be that of another user. */
   readonly resume = (): void => {
     if (this.#closing === undefined) this.#data.guard.check();
-    this.front.resume();
+    for (const front of [this.front, ...this.#further]) front.resume();
   };
 
   readonly close = (): Promise<void> => this.stop().finally(() => this.#data.guard.close());
@@ -257,10 +252,21 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     return (this.#closing ??= this.#stop());
   }
 
+  /** The snapshot counts the writes of a further store, and the listeners of `onRefused` get its refusals. */
+  protected include(further: PageRooms): void {
+    const { front } = further;
+    const stops = [front.subscribe(this.#status.changed), this.front.hearRefusalsOf(front)];
+    this.#further.add(front);
+    further.#cleanUps.push(...stops, () => {
+      this.#further.delete(front);
+      this.#status.changed();
+    });
+  }
+
   async #stop(): Promise<void> {
     for (const cleanUp of this.#cleanUps) cleanUp?.();
     const left = this.#session?.close(this.#data.guard.lockout !== undefined);
-    await Promise.all([this.front.close(), left]);
+    await Promise.all([this.front.close(), left, this.#data.further?.stop()]);
     this.#lastWrites?.close();
     if (this.#storage instanceof RoomDatabase) this.#storage.close();
   }
@@ -342,9 +348,9 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     await this.stop().catch((failure: unknown) => this.#report(failure));
   }
 
-  async #goAlone(lack: unknown): Promise<void> {
+  async #goAlone(lack: unknown, claim: PageClaim): Promise<void> {
     this.#data.guard.options.register.mayBeVolatile = true;
-    this.#isKeptOut = String(lack).includes(OTHER_TOKEN);
+    this.#keptOutBy = claim.refusal;
     if (lack instanceof RoomError) this.#report(lack);
     this.storageProblem = `writes do not survive a reload: ${String(lack)}`;
     await this.runAlone();
@@ -369,19 +375,27 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       credentials: credentials && guard.credentials,
       user: isKnownByTokens() ? user : guard.user,
       observe: this.#observe,
-      onUser: ({ id }, isOwner) =>
-        // Whoever was kept out of a storage must not become its user.
-        this.#isKeptOut && guard.user === undefined
-          ? guard.makeWayFor(id)
-          : guard.admit(isOwner && isKnownByTokens() ? undefined : id, isOwner),
+      onUser: ({ id }, isOwner) => {
+        // A tab whose token was kept out of a storage must not name the storage's user.
+        const refusal = guard.user === undefined && this.#keptOutBy;
+        if (refusal === OTHER_SUBJECT) return guard.makeWayFor(id);
+        const namesNobody = isOwner && (refusal === OTHER_TOKEN || isKnownByTokens());
+        return guard.admit(namesNobody ? undefined : id, isOwner);
+      },
     };
   }
 
   #compose(): PageSnapshot {
     const snapshot = this.front.getSnapshot();
     const storageProblem = this.storageProblem ?? snapshot.storageProblem;
+    const all = [snapshot, ...Array.from(this.#further, (front) => front.getSnapshot())];
+    const sum = (field: 'pending' | 'pendingBytes' | 'refused'): number =>
+      all.reduce((total, each) => total + each[field], 0);
     return {
       ...snapshot,
+      pending: sum('pending'),
+      pendingBytes: sum('pendingBytes'),
+      refused: sum('refused'),
       storageProblem,
       isDurable: !(this.#storage instanceof MemoryStorage),
       closed: this.#data.guard.lockout?.reason,

@@ -1,9 +1,12 @@
 /** One user's data in this browser, as one tab has opened it: closes its parts when the user goes, and erases it. */
 import { AuthenticationFailed, ClientClosed } from '@odradek/client/client-errors';
 import { checkOptions } from '@odradek/ports/options';
-import { Listeners } from '../listeners.ts';
+import { Listeners, toConsole } from '../listeners.ts';
 import { askToKeep } from '../origin-storage.ts';
+import type { DataPart, Unsent } from './data-part.ts';
 import { eraseStore, finishSignOuts } from './erase.ts';
+import { FurtherStores } from './further-stores.ts';
+import type { FurtherHost, StoreClient, StoreReader } from './further-stores.ts';
 import { openStore } from './open-store.ts';
 import type { UserOptions } from './open-store.ts';
 import { BusRegister, hasDatabase } from './register-database.ts';
@@ -11,29 +14,23 @@ import { SIGN_OUT_OPTIONS, UnsentRecords } from './sign-out.ts';
 import type { SignOutOptions, SignedOut } from './sign-out.ts';
 import { UserGuard } from './user-guard.ts';
 
-export interface Unsent {
-  readonly pending: number;
-  readonly refused: number;
-}
-
-/** The rooms, or the broker. */
-export interface DataPart {
-  /** Counts what any tab has stored so far. */
-  unsent(): Promise<Unsent[]>;
-  /** Reads and writes nothing from now on. Resolves when the storage is closed. May be called again. */
-  stop(): Promise<unknown>;
-}
-
 /** How often the opening starts again because the user has changed meanwhile. */
 const ATTEMPTS_MAX = 3;
 const NOT_ERASED =
   'some data of a user who has signed out is not deleted yet, because a tab that hangs has it open: close that tab';
 
-/** @param mayBeVolatile - whether the result can work without storage */
-export async function openAsUser<Opened extends { close(): Promise<void> }>(
-  options: Omit<UserOptions, 'register'> & { readonly persist?: boolean },
+/**
+ * @param mayBeVolatile - whether the result can work without storage
+ * @param open - gets `main`, which is the result, if `data` is that of a further store (further-stores.ts)
+ */
+export async function openAsUser<Opened extends StoreClient>(
+  options: Omit<UserOptions, 'register'> & {
+    readonly persist?: boolean;
+    readonly onError?: (error: unknown) => void;
+  },
   mayBeVolatile: boolean,
-  open: (data: UserData) => Promise<Opened>,
+  reader: StoreReader,
+  open: (data: UserData, main?: Opened) => Promise<Opened>,
 ): Promise<Opened> {
   const { name, user } = options;
   if (user !== undefined && (typeof user !== 'string' || user === ''))
@@ -49,6 +46,18 @@ export async function openAsUser<Opened extends { close(): Promise<void> }>(
     const { lockout } = data.guard;
     if (lockout === undefined) {
       if (options.persist === true) void askToKeep();
+      data.openFurther({
+        ...reader,
+        report: options.onError ?? toConsole,
+        async open(store) {
+          const further = new UserData(new UserGuard(who, store));
+          const client = await open(further, opened!).catch((error: unknown) => {
+            further.guard.close();
+            throw error;
+          });
+          return { client, data: further };
+        },
+      });
       return opened!;
     }
     await opened?.close();
@@ -63,6 +72,8 @@ export class UserData {
   readonly #listeners = new Listeners();
   /** Calls the listener when the user, the lockout or `problems` have changed. */
   readonly subscribe = this.#listeners.add;
+  /** Undefined if this is the data of a further store. */
+  further: FurtherStores | undefined;
   #hasLeftovers = false;
   #erasing: Promise<SignedOut> | undefined;
 
@@ -74,6 +85,15 @@ export class UserData {
       else if (guard.lockout !== undefined) this.#stop().catch(() => {});
       this.#listeners.call();
     });
+  }
+
+  openFurther(host: FurtherHost): void {
+    this.further = new FurtherStores(this.guard, host);
+    this.parts.push(this.further);
+  }
+
+  async unsent(): Promise<Unsent[]> {
+    return (await Promise.all(this.parts.map((part) => part.unsent()))).flat();
   }
 
   /** Adds its own to the problems of the parts. Those name the user's records, so a lockout hides them. */
@@ -104,9 +124,9 @@ export class UserData {
   }
 
   async #assertUnsentAtMost(count: number): Promise<void> {
-    const counts = await Promise.all(this.parts.map((part) => part.unsent()));
+    const counts = await this.unsent();
     const sum = (field: keyof Unsent): number =>
-      counts.flat().reduce((total, each) => total + each[field], 0);
+      counts.reduce((total, each) => total + each[field], 0);
     const unsent = new UnsentRecords({ pending: sum('pending'), refused: sum('refused') });
     if (unsent.count > 0 && !(unsent.count <= count)) throw unsent;
   }
@@ -117,9 +137,13 @@ export class UserData {
 
   /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
   #erase(): Promise<SignedOut> {
-    const { options, storageName } = this.guard;
+    const { options, storageName, furtherErased } = this.guard;
+    const eraseAll = async (): Promise<boolean> => {
+      const erasing = [storageName, ...furtherErased].map((it) => eraseStore(options.name, it));
+      return !(await Promise.all(erasing)).includes(false);
+    };
     return (this.#erasing ??= this.#stop()
-      .then(() => options.register.failure !== undefined || eraseStore(options.name, storageName))
+      .then(() => options.register.failure !== undefined || eraseAll())
       .then((isErased) => (this.#setLeftovers(!isErased), { isErased }))
       .finally(() => (this.#erasing = undefined)));
   }

@@ -39,6 +39,8 @@ export class UserGuard {
   readonly #channel: BroadcastChannel | undefined;
   readonly #closing = new AbortController();
   readonly closed = this.#closing.signal;
+  /** The further stores that this tab's sign-out has taken out of use. */
+  furtherErased: readonly string[] = [];
   #store: Store;
   /** The last `turn` of the register in which this tab's user was known to be here. */
   #turn: number;
@@ -119,10 +121,13 @@ export class UserGuard {
 
   /** From the commit on, no tab opens the store again. */
   async signOut(): Promise<void> {
-    await this.options.register.decide((register) => {
+    const [after, before] = await this.options.register.decide((register) => {
       const listed = register.stores.find((each) => each.storageName === this.storageName);
-      return [signOut(register, listed ?? this.#store), undefined];
+      return [signOut(register, listed ?? this.#store), register];
     });
+    this.furtherErased = before.stores
+      .filter((each) => !after.stores.includes(each) && each.storageName !== this.storageName)
+      .map((each) => each.storageName);
     this.#announce(undefined);
     this.#lockOut(SIGNED_OUT);
   }

@@ -150,6 +150,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.refusals.listen(undefined, listener);
   }
 
+  /** Those who listen for this front's refusals get those of `other`, too. Returns the function that ends this. */
+  hearRefusalsOf(other: RoomFront): () => void {
+    return this.#context.refusals.hear(other.#context.refusals);
+  }
+
   flush(options?: WaitOptions): Promise<void> {
     return this.#context.publisher.flush(options);
   }

@@ -33,6 +33,8 @@ interface Listening {
   readonly told: WeakSet<StoredWrite>;
   /** The number of the first turn that may tell this listener. It has missed some of the earlier ones. */
   readonly firstTurn: number;
+  /** For each of `#others`, the function that removes the listener there. */
+  readonly stops: Map<Refusals, () => void>;
 }
 
 /** A refusal is `fresh` if this front has seen the write pending, and otherwise `stored`. A `replay` is for a new listener. */
@@ -49,6 +51,8 @@ export class Refusals {
   readonly #untold = new Set<StoredWrite>();
   /** These wait for the outcome of an earlier write of their room, which may be a refusal, too. */
   readonly #waiting = new Map<StoredWrite, Occasion>();
+  /** Those of other outboxes, which have no listeners of their own. */
+  readonly #others = new Set<Refusals>();
   readonly #timer: Timer;
   #turns = 0;
   #last: Promise<void> = Promise.resolve();
@@ -66,13 +70,27 @@ export class Refusals {
       listener,
       told: new WeakSet<StoredWrite>(),
       firstTurn: this.#turns,
+      stops: new Map(Array.from(this.#others, (it) => [it, it.listen(room, listener, id)])),
     };
     this.#listenings.add(listening);
     for (const write of this.#options.mirror.refused.values())
       if (write.room === (room ?? write.room) && !this.#waiting.has(write))
         this.#waiting.set(write, 'replay');
     this.tellDue();
-    return () => void this.#listenings.delete(listening);
+    return () => {
+      this.#listenings.delete(listening);
+      for (const stop of listening.stops.values()) stop();
+    };
+  }
+
+  hear(other: Refusals): () => void {
+    this.#others.add(other);
+    for (const { room, listener, id, stops } of this.#listenings)
+      stops.set(other, other.listen(room, listener, id));
+    return () => {
+      this.#others.delete(other);
+      for (const { stops } of this.#listenings) stops.delete(other);
+    };
   }
 
   add(write: StoredWrite, isFresh: boolean): void {

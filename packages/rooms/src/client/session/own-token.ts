@@ -2,7 +2,14 @@
 import { APP, readApp, readHead, type Head, type StoredApp } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { askForApp, askForUser, type Asking } from './ask-server.ts';
-import { SUBJECT, changedClaims, claimsOf, hasOtherToken, hasToken } from './url-parameters.ts';
+import {
+  ISSUER,
+  SUBJECT,
+  changedClaims,
+  claimsOf,
+  hasOtherToken,
+  hasToken,
+} from './url-parameters.ts';
 
 export interface TokenClaim extends Asking {
   readonly address: string;
@@ -23,15 +30,18 @@ export interface TokenClaim extends Asking {
 export const OTHER_TOKEN =
   'the token in the url names an app or a user that is not known to be the same as that of the data: pass `user`, use a `name` for each app, or delete the data';
 
+export const OTHER_SUBJECT =
+  'the token in the url names a user that is not known to be the same as the one who has written the data';
+
 const readBoth = (storage: RoomStorage): Promise<[StoredApp, Head | undefined]> =>
   storage.transact('read', (transaction) =>
     Promise.all([readApp(transaction), readHead(transaction)]),
   );
 
-/** Undefined if no server tells. */
-async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean | undefined> {
+/** False if no server tells. */
+async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean> {
   const user = await askForUser(claim);
-  if (!user) return undefined;
+  if (!user) return false;
   if (user !== owner) await claim.onOtherUser?.(user);
   return user === owner;
 }
@@ -51,10 +61,10 @@ export async function whyNotForClaims(
   if (app.id || head?.user || changed.length === 0) return undefined;
   const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
   if (!mayGetWrites && !head?.pending && !head?.refused) return undefined;
-  const isSameUser = changed.includes(SUBJECT)
-    ? await isOfUser(claim, claim.user)
-    : await askForApp(claim);
-  if (!isSameUser || mayGetWrites) return OTHER_TOKEN;
+  if (changed.includes(SUBJECT)) {
+    if (!(await isOfUser(claim, claim.user))) return OTHER_SUBJECT;
+  } else if (!(await askForApp(claim))) return OTHER_TOKEN;
+  if (mayGetWrites) return OTHER_TOKEN;
   await refusePending();
   return undefined;
 }
@@ -89,13 +99,19 @@ export async function whyNotForToken(
     );
     return OTHER_TOKEN;
   }
-  const isOtherSubject = changed.includes(SUBJECT);
-  if (head?.user && (isOtherSubject || (isShared && !claim.knowsUsers))) {
-    const isOwner = await isOfUser(claim, head.user.id);
-    if (!isOwner) return isOtherSubject || isOwner === false ? OTHER_TOKEN : undefined;
-  }
+  // Two issuers may give one subject to different users.
+  const isOtherSubject = changed.includes(SUBJECT) || changed.includes(ISSUER);
+  const mayBeOtherUser = isOtherSubject || (isShared && !claim.knowsUsers);
+  if (head?.user && mayBeOtherUser && !(await isOfUser(claim, head.user.id))) return OTHER_TOKEN;
   reachedApps?.add(id);
   return undefined;
+}
+
+/** Whether no server has welcomed the storage, and it was written with a token that has the claims of this address. */
+export async function hasClaimsOf(storage: RoomStorage, address: string): Promise<boolean> {
+  if (!claimsOf(address)) return false;
+  const app = await storage.transact('read', readApp);
+  return !app.id && !!app.claims && changedClaims(app, address).length === 0;
 }
 
 /** A welcome notes the claims, too. But a storage that is new or was cleared can get writes before that. */

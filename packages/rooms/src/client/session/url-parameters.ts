@@ -15,8 +15,9 @@ const CHOOSING =
 /** The renewal of a JSON Web Token keeps these claims. */
 const LASTING = /^(iss|aud|sub)$/;
 
-/** The claim that names the user, as `changedClaims` calls it. */
+/** The claims that name the user and the token's issuer, as `changedClaims` calls them. */
 export const SUBJECT = '.sub';
+export const ISSUER = '.iss';
 
 function digestOf(text: string): number {
   let digest = 0;

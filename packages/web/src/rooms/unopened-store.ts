@@ -1,0 +1,36 @@
+/** Reads the databases of a store whose rooms this tab does not use. */
+import { countUnsent, countUnsentFiles, hasClaimsOf } from '@odradek/rooms/client';
+import type { RoomStorage } from '@odradek/rooms/client';
+import type { StoreReader } from '../users/further-stores.ts';
+import { fileDatabaseOf, hasNotes, roomDatabaseOf } from '../users/page-storage.ts';
+import { hasDatabase } from '../users/register-database.ts';
+import type { Unsent } from '../users/data-part.ts';
+import { RoomDatabase } from './room-database.ts';
+
+/** Resolves with undefined if the database does not exist. It does not create it. */
+export async function readIn<T>(
+  name: string,
+  read: (storage: RoomStorage) => Promise<T>,
+): Promise<T | undefined> {
+  if (!(await hasDatabase(name))) return undefined;
+  const database = new RoomDatabase(name);
+  return read(database).finally(() => database.close());
+}
+
+export const countWritesOf = async (storageName: string): Promise<Unsent[]> =>
+  [(await readIn(roomDatabaseOf(storageName), countUnsent)) ?? []].flat();
+
+/** Counts the files that are not uploaded. */
+export const countFilesOf = async (storageName: string): Promise<Unsent[]> =>
+  [(await readIn(fileDatabaseOf(storageName), countUnsentFiles)) ?? []].flat();
+
+/** @param url - the address of the page's room server */
+export const storeReaderOf = (url = ''): StoreReader => ({
+  count: async (storageName) => [
+    ...(await countWritesOf(storageName)),
+    ...(await countFilesOf(storageName)),
+  ],
+  mayHaveMore: async (storageName) => hasNotes(storageName),
+  isOfToken: async (storageName) =>
+    !!(await readIn(roomDatabaseOf(storageName), (storage) => hasClaimsOf(storage, url))),
+});
