@@ -36,7 +36,7 @@ const flood = mutation('flood', {
   },
 });
 
-async function start(hasView: boolean, isNoted = false) {
+async function start(hasView: boolean, isNoted = false, servers = 1) {
   const handled = new Map<string, Set<string>>();
   const app = defineApp({
     topics: { book, comments, audit, notes, likes },
@@ -58,7 +58,7 @@ async function start(hasView: boolean, isNoted = false) {
       },
     },
   });
-  const { world, run, server } = await startAttachments(app);
+  const { world, run, server } = await startAttachments(app, { servers });
   const onServer = () => server().room(ROOM);
 
   async function open(user: string) {
@@ -304,13 +304,22 @@ describe.each(['lost', 'pending'])(
   },
 );
 
-describe('long after a restore that nothing has noted', () => {
+describe.each([
+  'the same server',
+  'another server',
+  'a restarted server',
+  'a server restored again',
+])('long after a restore that nothing has noted, on %s', (where) => {
   async function startLate() {
-    const it = await start(false);
+    const it = await start(false, false, where === 'another server' ? 2 : 1);
     const former = await it.sayUnanswered('question');
-    await it.restore();
-    await it.world.wait(2 * HELD_MS);
-    for (const user of [it.ann, it.bob]) await user.comeBack();
+    if (where === 'another server') it.bob.page.server = 1;
+    for (let left = where === 'a server restored again' ? 2 : 1; left > 0; left--) {
+      await it.restore();
+      await it.world.wait(2 * HELD_MS);
+      for (const user of [it.ann, it.bob]) await user.comeBack();
+    }
+    if (where === 'a restarted server') await whileStopped(it.world, async () => {});
     await it.world.wait(2 * HELD_MS);
     // After these, neither the server nor Bob's page has a reason to doubt a write.
     for (const room of [it.bob.room, it.bob.otherRoom]) {
@@ -319,7 +328,8 @@ describe('long after a restore that nothing has noted', () => {
     }
     const [present] = (await it.entriesOf(comments))[1]!;
     expect(present).not.toBe(former);
-    return { ...it, former, present };
+    const log = () => JSON.stringify(it.world.trace.lastLines(`s${it.bob.page.server + 1}`));
+    return { ...it, former, present, log };
   }
 
   it('new writes get the new key', async () => {
@@ -330,18 +340,24 @@ describe('long after a restore that nothing has noted', () => {
     expect((await run(onServer().get(notes, 'new')))?.value).toEqual({ about: present });
   });
 
+  it('a deletion by the former key deletes the event', async () => {
+    const { bob, accepted, entriesOf, former } = await startLate();
+    await accepted(bob.room.mutate(remove, former));
+    expect((await entriesOf(comments)).map(([, text]) => text)).toEqual(['hello', 'later']);
+  });
+
   it.each(['a call', 'a row'])(
     '%s in another room is reported for the former key only',
     async (kind) => {
-      const { world, bob, accepted, former, present } = await startLate();
+      const { bob, accepted, former, present, log } = await startLate();
       const write = (about: string) =>
         kind === 'a call'
           ? bob.otherRoom.mutate(cite, about)
           : bob.otherRoom.publish(notes, { key: 'new', value: { about } });
       await accepted(write(present));
-      expect(logOf(world)).not.toContain(DANGLING);
+      expect(log()).not.toContain(DANGLING);
       await accepted(write(former));
-      expect(logOf(world)).toContain(DANGLING);
+      expect(log()).toContain(DANGLING);
     },
   );
 });

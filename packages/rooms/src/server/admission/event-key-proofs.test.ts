@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { proofOfKeys, provenKeys, splitOrigin } from './event-key-proofs.ts';
+import { MAYBE_RENAMED, proofOfKeys, provenKeys, splitOrigin } from './event-key-proofs.ts';
 import type { Prover } from './proofs.ts';
 
 const proverOf = (key = 'ann|w', secret = 'secret') =>
@@ -42,4 +42,13 @@ it('stays short enough for a page to send it', () => {
 
 it('writes format 1, which devices have stored', () => {
   expect(proof).toMatchInlineSnapshot(`"!comments=2s,audit.log=e13wu1og!55b22f078b29cff39970bbf0"`);
+});
+
+it('writes and reads format 2, which says that the events may have had other keys', () => {
+  const noted = new Map([...starts, [MAYBE_RENAMED, 0]]);
+  const stored = proofOfKeys(proverOf(), call, noted);
+  expect(stored).toMatchInlineSnapshot(
+    `"!comments=2s,audit.log=e13wu1og,*=0!03699ba7d1cede5bdee23371"`,
+  );
+  expect(provenKeys(proverOf(), call, stored)).toEqual(noted);
 });

@@ -18,6 +18,9 @@ const LIST_LENGTH_MAX = 1500;
 /** No other proof of a call has this character. None may have a colon, by which pages know the proof of an edit. */
 const MARK = '!';
 
+/** In a proof, this takes the place of a table's name if the events may have had other keys before (repeated-events.ts). */
+export const MAYBE_RENAMED = '*';
+
 export const KEYS_UNPROVEN: Refused = {
   errorName: 'Superseded',
   reason: 'the server has lost this write, and cannot give its events their former keys',

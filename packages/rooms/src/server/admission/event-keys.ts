@@ -9,11 +9,11 @@ import {
 } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
+import { NUMBER_DIGITS } from '../log/event-endings.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Write } from '../log/writes/write.ts';
 
 const HASH_DIGITS = 7;
-const NUMBER_DIGITS = 2;
 const KEYS_SEARCHED_MAX = 16;
 
 /** For each table, the number with which the keys of one write begin. */

@@ -119,8 +119,8 @@ export async function unknownAmong(
   // Unlike other writes, a call nearly always has a time bound.
   const isUndated = write.call !== undefined && shownBy(write).boundMs === undefined;
   const isDoubted = restoredMs !== undefined || isUndated || mayPredateAttachment(partition, write);
-  const repeated = RepeatedEvents.of(services);
-  const examined = named.filter(({ key }) => isDoubted || repeated.renamedMs(key) !== undefined);
+  const renamed = await RepeatedEvents.of(services).renamedAmong(named.map(({ key }) => key));
+  const examined = named.filter(({ key }) => isDoubted || renamed.has(key));
   if (examined.length === 0) return unknown;
   for (const { key } of examined) unknown.set(key, undefined);
   for (const it of tables) {
@@ -132,7 +132,7 @@ export async function unknownAmong(
     });
   }
   const times = [restoredMs, write.acceptedMs, shownBy(write).boundMs, partition.attachedMs];
-  times.push(...examined.map(({ key }) => repeated.renamedMs(key)));
+  times.push(...renamed.values());
   const sinceMs = Math.min(...times.map((it) => it ?? Infinity)) - SERVER_AHEAD_MS;
   for (const it of tables) await search(naming, it, unknown, sinceMs);
   return unknown;
@@ -187,7 +187,7 @@ export async function danglingAmong(
   const { services, partition, write } = naming;
   const boundMs = write.acceptedMs ?? shownBy(write).boundMs;
   if (keys.length === 0 || (await notedRestoreMs(partition, write)) !== undefined) return keys;
-  const renamed = keys.filter((key) => RepeatedEvents.of(services).renamedMs(key) !== undefined);
+  const renamed = [...(await RepeatedEvents.of(services).renamedAmong(keys)).keys()];
   // The key of a new write is rather one of another room.
   if (boundMs === undefined) return mayPredateAttachment(partition, write) ? keys : renamed;
   // A key begins with the end that the log had when it was made.

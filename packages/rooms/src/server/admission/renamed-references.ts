@@ -54,15 +54,16 @@ export function withPresentReferences(
   const { services, allowance } = sender;
   const { room, topic, key } = write;
   const { partition } = services.logs.logAt({ topic, partition: plan.partition });
-  const isFar = isFarFromRestore(partition, sender);
-  const repeated = RepeatedEvents.of(services);
-  if (isFar && repeated.isEmpty) return authorize(write);
   // A row that exists has brought its key from an earlier write.
   const inKey = row !== undefined || key === null ? [] : eventKeysIn(utf8Encode(key));
   const inValue = eventKeysIn(write.value);
   const inHeaders = write.headers.flatMap(({ value }) => eventKeysIn(value));
   const named = [...inKey, ...inValue, ...inHeaders];
-  if (named.every((it) => isFar && repeated.renamedMs(it.key) === undefined))
+  if (named.length === 0) return authorize(write);
+  if (
+    isFarFromRestore(partition, sender) &&
+    RepeatedEvents.of(services).knowsAsUnchanged(named.map((it) => it.key))
+  )
     return authorize(write);
   const onSearch = (keys: number): void =>
     allowance.take('work', keys / KEYS_PER_ROW / READS_PER_RECORD);

@@ -1,30 +1,28 @@
 /**
  * A repeated call without a proof may give its events new keys (renamed-events.ts). Unless a restore has left a sign, a server
- * cannot tell this from a call that had never been stored. So it logs all such keys, and remembers those that are likely to be new.
- * If a write names one of them with another beginning, that shows the restore.
+ * cannot tell this from a call that had never been stored. So it logs all such keys, and notes those that are likely to be new in
+ * the state topic. If a write names one of them with another beginning, that shows the restore.
  */
 import type { LogFields } from '@odradek/ports';
-import { endingOf } from '../log/event-endings.ts';
+import { utf8Decode } from '@odradek/protocol/utf8';
+import type { RoomStore } from '../../store/state/room-store.ts';
+import { EVERYTHING } from '../../store/table/keys.ts';
+import { callOf, startOf } from '../log/event-endings.ts';
 import type { Services } from '../services.ts';
 
-const REMEMBERED_MAX = 10_000;
+/** A room of the state topic that no page can name. A key is a result of `callOf`, and a value lists those of `startOf`. */
+const ROOM = '\u0000repeated events';
+const CALLS_MAX = 100_000;
 /** A page can mark any call as repeated. */
 const LINES_PER_PERIOD = 10_000;
 const PERIOD_MS = 3_600_000;
 
-type Host = Pick<Services, 'clock' | 'logger' | 'warnings'>;
-
-interface Remembered {
-  readonly key: string;
-  readonly atMs: number;
-}
+type Host = Pick<Services, 'clock' | 'logger' | 'logs' | 'warnings'>;
 
 const ofServers = /*@__PURE__*/ new WeakMap<Host, RepeatedEvents>();
 
 export class RepeatedEvents {
   readonly #host: Host;
-  /** By ending, the oldest first. */
-  readonly #remembered = new Map<string, Remembered>();
   #periodEndMs = -Infinity;
   #lines = 0;
 
@@ -35,10 +33,6 @@ export class RepeatedEvents {
 
   private constructor(host: Host) {
     this.#host = host;
-  }
-
-  get isEmpty(): boolean {
-    return this.#remembered.size === 0;
   }
 
   log(fields: LogFields): void {
@@ -56,18 +50,44 @@ export class RepeatedEvents {
     else warnings.warn('too many repeated calls append events to log the keys of each', fields);
   }
 
-  remember(keys: readonly string[]): void {
-    const atMs = this.#host.clock.wallTimeMs();
-    for (const key of keys) {
-      this.#remembered.set(endingOf(key), { key, atMs });
-      if (this.#remembered.size > REMEMBERED_MAX)
-        this.#remembered.delete(this.#remembered.keys().next().value!);
-    }
+  /** Takes the keys of one call. Resolves when all servers can know them. */
+  async remember(keys: readonly string[]): Promise<void> {
+    const { logs, warnings } = this.#host;
+    const text = [...new Set(keys.map(startOf))].join();
+    await logs.changeState(ROOM, callOf(keys[0]!), (stored) =>
+      stored === text ? undefined : text,
+    );
+    const oldest = await logs.state.partition.ask(({ rooms, rows }) => {
+      const count = rooms.get(ROOM).rows - CALLS_MAX;
+      return count > 0 ? rows.between(ROOM, EVERYTHING, { count }).rows : [];
+    });
+    if (oldest.length === 0) return;
+    warnings.warn(
+      'too many repeated calls have appended events: the former keys of the oldest are not recognised any more',
+      {},
+    );
+    await Promise.all(
+      oldest.map(({ record }) => logs.changeState(ROOM, record.key!, (stored) => stored && null)),
+    );
   }
 
-  /** When the event that had this key has got another one. Undefined if this server knows of no such event. */
-  renamedMs(key: string): number | undefined {
-    const present = this.#remembered.get(endingOf(key));
-    return present?.key === key ? undefined : present?.atMs;
+  /** Those of the keys whose events have got other ones, each with the time of that. Fails while the state topic cannot be read. */
+  renamedAmong(keys: readonly string[]): Promise<Map<string, number>> {
+    return this.#host.logs.state.partition.ask((store) => renamedIn(store, keys));
   }
+
+  /** True if `renamedAmong` would find none. */
+  knowsAsUnchanged(keys: readonly string[]): boolean {
+    return this.#host.logs.state.partition.peek((store) => renamedIn(store, keys))?.size === 0;
+  }
+}
+
+function renamedIn({ rows }: RoomStore, keys: readonly string[]): Map<string, number> {
+  const renamed = new Map<string, number>();
+  for (const key of keys) {
+    const record = rows.get(ROOM, callOf(key))?.record;
+    if (record?.value && !utf8Decode(record.value).split(',').includes(startOf(key)))
+      renamed.set(key, record.timestampMs);
+  }
+  return renamed;
 }

@@ -29,7 +29,7 @@ import {
   type Refused,
   type Write,
 } from '../../log/writes/write.ts';
-import { KEYS_UNPROVEN, proofOfKeys, provenKeys } from '../event-key-proofs.ts';
+import { KEYS_UNPROVEN, MAYBE_RENAMED, proofOfKeys, provenKeys } from '../event-key-proofs.ts';
 import { eventKeysOf, type EventKeyStarts } from '../event-keys.ts';
 import { authorizeFiles, type FileCaller } from '../files/authorize-files.ts';
 import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.ts';
@@ -217,7 +217,7 @@ export class CallRunner {
     const refusal = await calling.admit?.(changed, stored.result, read, files);
     if (refusal !== undefined) return refusal;
     if (call.missing?.length) await this.#checkMissing(naming!, author, call.missing, changed);
-    if (repeatedEvents.length > 0) await this.#tellNewKeys(calling, repeatedEvents);
+    if (repeatedEvents.length > 0) await this.#tellNewKeys(calling, repeatedEvents, starts);
     // Only a page sends a call again.
     const needsProof = starts.size > 0 && calling.allowance !== undefined;
     const proof = needsProof ? [textHeader(PROOF_HEADER, proofOfKeys(prover, name, starts))] : [];
@@ -251,15 +251,24 @@ export class CallRunner {
   async #tellNewKeys(
     { room, author, write, keysProof }: Calling,
     storedKeys: readonly string[],
+    starts: EventKeyStarts,
   ): Promise<void> {
-    if (write === undefined || keysProof !== undefined) return;
+    if (write === undefined) return;
+    const keys = storedKeys.map(keyInTable);
+    const repeated = RepeatedEvents.of(this.#services);
+    if (keysProof !== undefined) {
+      // A further restore has lost the note together with the call.
+      if (starts.has(MAYBE_RENAMED)) await repeated.remember(keys);
+      return;
+    }
     const isRestored = await isAfterRestore(this.#partition, write);
     const { name } = this.mutation;
-    const keys = storedKeys.map(keyInTable);
     const fields = { mutation: name, room, user: author, keys: keys.slice(0, TOLD_KEYS_MAX) };
-    const repeated = RepeatedEvents.of(this.#services);
     repeated.log({ ...fields, events: keys.length });
-    if (isRestored || mayPredateAttachment(this.#partition, write)) repeated.remember(keys);
+    if (isRestored || mayPredateAttachment(this.#partition, write)) {
+      await repeated.remember(keys);
+      starts.set(MAYBE_RENAMED, 0);
+    }
     if (!isRestored) return;
     this.#services.warnings.warn(
       'a call appends events that may have had other keys before a restore: look for references that end with the same 9 characters',
