@@ -40,7 +40,7 @@ function start(hiddenRows = 0) {
 const keyOf = (start: number, call: number, number = 0): string =>
   String(start).padStart(11, '0') + String(call).padStart(7, '0') + String(number).padStart(2, '0');
 
-it('writes and reads format 1', async () => {
+it('writes and reads the rows as 198041ad does', async () => {
   const rows = [['\u0000repeated events|0000005', '00000000001,00000000003']] as const;
   const writing = start();
   await writing.events.remember([keyOf(1, 5, 0), keyOf(1, 5, 1), keyOf(3, 5, 2)]);
