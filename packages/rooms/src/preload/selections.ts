@@ -54,6 +54,10 @@ export function withBeginning<Snapshot extends Loading>(
     (undoes()
       ? records.some((row) => row.key && answers.floors.rejects(row, lastOffset))
       : isPassed());
+  const hasOtherRows = (): boolean => {
+    const own = answers.all.get(nameOf(store.held.described.name, store.selection));
+    return answer!.rows.some((row) => !isSameRecord(row, own?.rows.get(row.key!)));
+  };
   const give = (): (() => void) =>
     answers.give(
       foundIn(store.held, answer!, records, related, reachedBy(preloaded)),
@@ -96,6 +100,7 @@ export function withBeginning<Snapshot extends Loading>(
         isOutdated,
         undoes,
         isLost,
+        hasOtherRows,
         give,
         countOf: relations?.countOf,
       };

@@ -373,7 +373,7 @@ export type FromServer =
    * The page drops its copy of this topic in this room, and the subscription begins again as without `after`.
    * 'deleted': the room was deleted. 'changed': retention or a restored backup has removed records. 'behind': more than
    * `last` records were missed, or changes that the page cannot be sent. If the server `compares`, the page keeps its copy.
-   * With `hides` a view may forbid the copy by now, so the page stops showing it at once.
+   * With `hides` a view may forbid the copy by now, so the page stops showing it at once. `deletedAt` is as in `live`.
    */
   | {
       type: 'reset';
@@ -381,6 +381,7 @@ export type FromServer =
       cause: 'deleted' | 'changed' | 'behind';
       compares?: boolean;
       hides?: boolean;
+      deletedAt?: number;
     }
   /** A live query needs a long scan, and the page's others go on without it. The page keeps its records. `live` follows. */
   | { type: 'behind'; id: number }

@@ -105,6 +105,20 @@ async function start() {
         held = undefined;
       };
     },
+    /** The messages that have this text wait until the result is called. */
+    holdRequests(text: string) {
+      const send = connection.send.bind(connection);
+      const waiting: Uint8Array[] = [];
+      connection.send = (chunks) => {
+        const bytes = Buffer.concat(chunks);
+        return bytes.includes(text) ? waiting.push(bytes) > 0 : send(chunks);
+      };
+      return () => {
+        connection.send = send;
+        send(waiting);
+      };
+    },
+    deleteRoom: () => world.result(serverRoom().delete()),
     /** The connection does not send the messages that have this text. */
     dropRequests(text: string) {
       const send = connection.send.bind(connection);
@@ -191,6 +205,23 @@ it('does not bring back a deleted row that it had stored before a restore', asyn
   await device.close(await device.open(first(8)));
   await device.crash({ isReload: true });
   expect(renders(await device.open(first(7)))).toEqual(['a1,c3']);
+});
+
+it('keeps a new row when its stored answer is emptied that has had the same key before a deletion', async () => {
+  const device = await start();
+  await device.close(await device.open(first(9)));
+  await device.open(first(1));
+  const send = device.holdRequests(',9,');
+  const shown = await device.open(first(9));
+  await device.deleteRoom();
+  await device.set('a', 5);
+  await device.world.until(() => textOf(shown()) === 'a5');
+  await device.set('d', 4);
+  await device.world.until(() => textOf(shown()) === 'd4,a5');
+  shown.all.length = 0;
+  send();
+  await device.world.until(() => (shown() as { isComplete?: boolean }).isComplete === true);
+  expect(new Set(shown.all.map(textOf))).toEqual(new Set(['d4,a5']));
 });
 
 it('does not predict an accepted write that a later one has replaced', async () => {
@@ -281,6 +312,26 @@ describe('preloaded rows', () => {
     await device.close(shown);
     if (isReload) await device.crash({ isReload });
     expect(renders(await device.open(first(9)))).toEqual(['a1,c3']);
+  });
+
+  it('from after a restore keep a stored answer that lacks one of them from being complete', async () => {
+    const device = await start();
+    const restore = await backUp(device.world);
+    await device.set('d', 8);
+    await device.set('d', 9);
+    await device.crash({ isReload: true, isOffline: false });
+    await device.close(await device.open(first(1)));
+    device.page.setOffline(true);
+    await restore();
+    await device.set('e', 0);
+    for (const n of [5, 6, 7]) await device.set('f', n);
+    const preloaded = await device.preload(first(1));
+    const shown = watched(preloadedQuery(device.room, jobs, preloaded, first(1)));
+    await device.world.wait(300);
+    expect(textOf(shown())).toBe('e0');
+    await device.close(shown);
+    const again = await device.open(first(1));
+    expect([textOf(again()), again()]).toMatchObject(['a1', { isComplete: false }]);
   });
 
   it('do not get ahead of the answers that are on their way', async () => {

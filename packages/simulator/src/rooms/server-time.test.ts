@@ -191,6 +191,43 @@ describe.each(['a query', 'a query under a view', 'rows', 'rows under a view', '
         },
       );
 
+    if (kind.startsWith('a query'))
+      it('does not bring the lost rows back at a reload, if only two preloaded answers prove the restore', async () => {
+        const { world, page, write, store, preload, show, reload } = await start(kind, 0);
+        await write('', 'ab');
+        const restore = await backUp(world);
+        await write('lost ', 'c');
+        await reload(false);
+        await store();
+        page.setOffline(true);
+        await write('lost ', 'defg');
+        (await show(await preload())).stop();
+        await world.wait(1500);
+        await restore();
+        await write('new ', 'hi');
+        expect(textOf((await show(await preload()))())).toBe('a,b,new h,new i');
+        await reload(true);
+        expect((await show()).all.map(textOf).join()).not.toContain('lost');
+      });
+
+    it('keeps what followed a deletion, if the leading tab crashes before it has stored that', async () => {
+      const { world, page, write, show } = await start(kind, 0);
+      await write('', 'ab');
+      const shown = await show();
+      const { transact } = page.storage;
+      page.storage.transact = () => new Promise(() => {});
+      await world.result(world.servers[0]!.server!.room(name).delete());
+      await write('new ', 'c');
+      await world.until(() => textOf(shown()) === 'new c');
+      page.crash();
+      page.storage.transact = transact;
+      shown.all.length = 0;
+      await page.lead();
+      await write('new ', 'd');
+      await world.until(() => textOf(shown()) === 'new c,new d');
+      expect(shown.all.map(textOf).filter((it) => !it.startsWith('new c'))).toEqual([]);
+    });
+
     it('stays as preloaded while it connects, if nothing was written since a restore', async () => {
       const { world, show, preloaded } = await restored('reloaded online', '');
       const shown = await show(preloaded);

@@ -34,6 +34,8 @@ export interface CopyState {
   readonly completeAtMs: number | undefined;
   /** The connection on which the records that this session has discarded were last live, or -1 if it has discarded none. */
   readonly discardedAt: number;
+  /** The offset of the deletion that has emptied the copy, or Infinity. A view may have come further than the storage. */
+  readonly emptiedAt: number;
   readonly marks: Omit<CopyChange, 'isFirst' | 'records' | 'hasOlder'>;
 }
 
@@ -85,7 +87,8 @@ export class CopyViews<K extends 'events' | 'rows'> {
     const wasDiscarded = copy.discardedAt >= (want.restoredAt ?? 0);
     const isTakenBack = failure !== undefined || (isUnreachable && wasDiscarded);
     const isGivenUp = want.seed ? denial !== undefined : isTakenBack;
-    const mayBeDeleted = marks.lastOffset < 0 && (isGivenUp || isAsking);
+    const mayBeDeleted =
+      marks.lastOffset < 0 && (isGivenUp || (isAsking && want.seenOffset < copy.emptiedAt));
     const mayBeHidden =
       copy.isUnverified && isStale && !isUnreachable && !(copy.isAdopted && isShowing);
     const isWithheld =

@@ -65,6 +65,8 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #source: CopyHead['source'];
   /** As in `CopyState`. */
   #discardedAt = -1;
+  /** As in `CopyState`. */
+  #emptiedAt = Infinity;
   /** What the copy had before the server reported a change of its log. */
   #doubted: readonly CopiedRecord[] | undefined;
   /** The number of the connection (`Stamp`) when it has last asked the server. */
@@ -228,6 +230,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     stored.hasOlder = false;
     stored.mixed = undefined;
     this.#discardedAt = this.#live?.connection ?? Infinity;
+    this.#emptiedAt = Infinity;
     stored.draft = this.position = this.digest = this.#completeAtMs = this.#live = undefined;
     this.#knownAtMs = this.context.server.timeMs();
     this.#boundMs = this.context.server.boundMs;
@@ -483,7 +486,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.tell(records);
   }
 
-  #reset({ cause, compares, hides }: MessageOf<FromServer, 'reset'>): void {
+  #reset({ cause, compares, hides, deletedAt = Infinity }: MessageOf<FromServer, 'reset'>): void {
     const { room, topic } = this.#lane;
     this.stored.draft = undefined;
     this.context.outbox.onTakenBack(this.#lane);
@@ -500,6 +503,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       this.takeBack(this.stored.records.scan());
     this.deletedAt = cause === 'deleted' ? (this.position?.offset ?? -1) + 1 : -1;
     if (!compares) this.discard();
+    this.#emptiedAt = deletedAt;
     if (cause === 'deleted') this.context.onGone(room);
     else if (!hides) return;
     this.phase = 'behind';
@@ -544,6 +548,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       failure: this.failure,
       completeAtMs: this.#completeAtMs,
       discardedAt: this.#discardedAt,
+      emptiedAt: this.#emptiedAt,
       marks: {
         lastOffset: this.position?.offset ?? -1,
         writer: context.outbox.writer,

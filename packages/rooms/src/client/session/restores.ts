@@ -44,7 +44,8 @@ export function endUndoneCopies(
       it.topic.split('?')[0] === topic &&
       isClearlyBefore(stateOf(it), preloaded),
   );
-  if (!earlier.some((it) => isUndone(stateOf(it), preloaded))) return;
+  // The tab may have its proof from a state that the storage has never had.
+  if (preloaded !== undoneBy && !earlier.some((it) => isUndone(stateOf(it), preloaded))) return;
   const open = earlier.filter((it) => !cache.spare.has(copyKeyOf(it)));
   for (const key of earlier.map(copyKeyOf))
     if (cache.spare.has(key)) cache.drop(key);

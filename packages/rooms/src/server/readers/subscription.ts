@@ -166,8 +166,12 @@ export class Subscription extends RoomRead implements RoomListener {
     const { id, membership, partition } = this.parts;
     const { room, page } = membership;
     const cause = known ?? (after && (await attempt.step(() => this.#whyUnusable(after))));
+    const deletedAt =
+      after && cause === 'deleted'
+        ? partition.peek(({ rooms }) => rooms.get(room).deletedAt)
+        : undefined;
     if (cause !== undefined)
-      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause }));
+      await attempt.whenAllowed(() => page.output.send({ type: 'reset', id, cause, deletedAt }));
     const isResumed = after !== undefined && cause === undefined;
     const last = this.#last;
     this.#after = isResumed ? after.offset : -1;

@@ -229,7 +229,10 @@ export class Answers {
     for (const { key, offset } of hasView && !taken.isRestored ? taken.takenBack : [])
       floors.outdate(key!, offset, Math.max(lastOffset, this.marks.lastOffset));
     if (hasView) this.#settleTies(answers, found, changed);
-    const takenBack = new Set(taken.takenBack.map(({ key }) => key));
+    // An answer from before a deletion takes back only its own versions. A view hides the later ones, too.
+    const takenBack = new Map<string | null, number>();
+    for (const { key, offset } of taken.takenBack)
+      takenBack.set(key, hasView ? Infinity : Math.max(offset, takenBack.get(key) ?? -1));
     const isOnline = this.#open.isOnline;
     const lastLiveRank = this.#liveRank;
     // After a restore, the live rows also have to outrank the sources that are from before it.
@@ -254,7 +257,7 @@ export class Answers {
       },
       // No view can take back a kept row. The device's own writes tell it nothing new.
       mayKeep: ({ key, offset }) =>
-        !takenBack.has(key) &&
+        offset > (takenBack.get(key) ?? -Infinity) &&
         (offset < 0 ? !isEmptied : offset > this.#emptiedAt && !(hasView && isOnline)),
       isAwaited: (row) => this.#open.isRowAwaited(row),
     };

@@ -41,6 +41,8 @@ export interface Beginning {
   undoes(): boolean;
   /** Whether the server has shown that a restore has lost it. */
   isLost(): boolean;
+  /** Whether the store's own answer lacks one of its rows. After a restore, their offsets need not show that they are later. */
+  hasOtherRows(): boolean;
   /** Adds its rows to those of the tab, until the result is called. */
   give(): () => void;
   /** Its number for a link of the relation at this position. */
@@ -336,6 +338,8 @@ export abstract class SelectionStore<V, Snapshot extends Loading>
 
   protected deactivate(): void {
     this.held.readers.delete(this);
+    if (this.beginning?.hasOtherRows())
+      this.seenOffset = Math.max(this.seenOffset, this.beginning.lastOffset);
     this.#endBeginning();
     this.room.shownOffsets.raise(this.#lane, this.seenOffset);
     for (const it of this.#followed.splice(0)) {

@@ -492,10 +492,12 @@ export class LiveQuery
       const view = user ? this.#copy.sampling(this.#persistence.beginPass(plain)) : plain;
       this.#sender.unheededRechecks = 0;
       if (state.phase === 'starting') {
-        const isDeleted = store.rooms.get(room).deletedAt > (after ?? Infinity);
+        const { deletedAt } = store.rooms.get(room);
+        const isDeleted = deletedAt > (after ?? Infinity);
         const beginning = this.#sender.begin(
           after,
           isDeleted ? 'deleted' : isInLog ? state.cause : 'changed',
+          isDeleted ? deletedAt : undefined,
         );
         attempt.check();
         this.#join(store, beginning);

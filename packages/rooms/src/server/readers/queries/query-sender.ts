@@ -154,8 +154,8 @@ export class QuerySender implements Outlet {
     return differs !== undefined && (this.isViewed ? !!views : changes !== false);
   }
 
-  /** Decides what a copy with the position `after` is good for. */
-  begin(after: number | undefined, cause: ResetCause | undefined): Beginning {
+  /** Decides what a copy with the position `after` is good for. `deletedAt` is set if a deletion lies behind that. */
+  begin(after: number | undefined, cause: ResetCause | undefined, deletedAt?: number): Beginning {
     const { changes, views, differs } = this.wishes;
     const last = this.partition.nextOffset - 1;
     if (after !== undefined && this.isViewed && !views && changes !== false) cause ??= 'behind';
@@ -171,7 +171,7 @@ export class QuerySender implements Outlet {
     if (cause !== undefined) {
       this.history?.clear();
       const compares = cause === 'changed' && this.isComparable && last >= 0;
-      this.#tell({ type: 'reset', id: this.#id, cause, ...(compares && { compares }) });
+      this.#tell({ type: 'reset', id: this.#id, cause, deletedAt, ...(compares && { compares }) });
       return compares ? { after: last, differs: true } : {};
     }
     if (after === undefined && changes === false && differs !== undefined)
