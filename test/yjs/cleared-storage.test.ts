@@ -67,6 +67,23 @@ async function startWithLargeText(bytes: number, quotas = {}) {
   return { server, browser, tab };
 }
 
+/** The tab writes a copy offline, which is sent when no document is open. Returns the names of the refusals that the app discards. */
+async function discardRestOfCopy(browser: Browser, tab: Tab): Promise<string[]> {
+  const refusals: string[] = [];
+  browser.isOffline = true;
+  await tab.clearStorage();
+  await tab.type(' later');
+  await tab.kill();
+  const next = await browser.open();
+  await next.provider.destroy();
+  next.front.onRefused((write) => (refusals.push(write.errorName), write.discard()));
+  browser.isOffline = false;
+  next.front.resume();
+  await sent(next);
+  await next.kill();
+  return refusals;
+}
+
 describe('after the storage was cleared', () => {
   it('a tab that reaches the server keeps the text for a restore without any edit', async () => {
     const { server, restore, browser, tab } = await startWithText();
@@ -301,6 +318,22 @@ describe('after the storage was cleared', () => {
         expect((await server.open('bob')).text.toString().slice(30_000)).toBe(' refused');
       },
     );
+
+    it('pieces whose rest the app has discarded take only space, and a full room is reported', async () => {
+      const { server, browser, tab } = await start();
+      expect(await discardRestOfCopy(browser, tab)).toContain('QuotaExceeded');
+      const left = await copiedPieces(server);
+      expect(left).not.toEqual([]);
+      const next = await browser.open();
+      await next.type(' more');
+      await next.provider.flush();
+      const { text, provider, errors } = await server.open('bob');
+      expect(text.toString().slice(30_000)).toBe(' later more');
+      expect([provider.getSnapshot().hasGaps, errors, next.errors]).toEqual([false, [], []]);
+      await next.type('y'.repeat(8000));
+      await expect(next.provider.flush()).rejects.toMatchObject({ errorName: 'QuotaExceeded' });
+      expect(await copiedPieces(server)).toEqual(left);
+    });
 
     it.each(['writer', 'reader'])('a %s who finds pieces of an ended tab goes on', async (role) => {
       const { server, browser, tab } = await start();

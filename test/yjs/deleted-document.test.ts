@@ -3,6 +3,8 @@ import { expect, it } from 'vitest';
 import { startBrowser, type Browser, type Tab } from './browser.ts';
 import { notes, piecesOf, startNoteServer, type NoteServer } from './notes.ts';
 
+const MINUTE_MS = 60_000;
+
 /** Returns a tab that has the room's text from its storage, and no connection. */
 async function openOffline(browser: Browser): Promise<Tab> {
   const online = await browser.open();
@@ -61,6 +63,29 @@ it.each(['its own tab', 'the next tab'])(
     expect(piecesOf(await server.open('dee'))).toHaveLength(1);
   },
 );
+
+it("a closed tab's offline change is reported as a gap, and hides nothing of the new text", async () => {
+  const { server, browser } = await start();
+  const closed = await openOffline(browser);
+  await closed.type(' typed');
+  await closed.kill();
+  await server.broker.room('note').delete();
+  await begin(server, 'new');
+  await sendOutbox(browser);
+  const { text, clock, errors, provider } = await (await startBrowser(server, 'cy')).open();
+  expect(text.toString()).toBe('new');
+  await expect.poll(() => (clock.advance(MINUTE_MS), errors)).toEqual(['UpdatesMissing']);
+  expect(provider.getSnapshot()).toMatchObject({ hasGaps: true, error: undefined });
+  const bob = await server.open('bob');
+  const added = 'x'.repeat(5000);
+  for (const typed of [added, added]) {
+    bob.text.insert(bob.text.length, typed);
+    await bob.provider.flush();
+  }
+  await expect.poll(() => piecesOf(bob).every((name) => name.includes('.+'))).toBe(true);
+  expect((await server.open('dee')).text.toString()).toBe(`new${added}${added}`);
+  await expectDeleted(browser, await browser.open());
+});
 
 it.each(['written', 'imported'])(
   'an offline change of a document that was %s after a deletion arrives',

@@ -49,6 +49,8 @@ export class Entries {
   readonly #rows = new Map<string, Fields>();
   /** By the id of their update, and by their name. */
   readonly #pieces = new Map<string, Map<string, PlacedPiece>>();
+  /** By key, how many pieces of complete entries a row has. No merge can save the other rows. */
+  readonly #usedRows = new Map<string, number>();
   /** The bytes and the deletions of the complete entries. */
   #weight = 0;
   /** Undefined while it is not known. */
@@ -78,7 +80,7 @@ export class Entries {
     const { bytes = 0, deleted = 0 } = this.#largest ?? {};
     return {
       largest: bytes,
-      rest: this.#weight - bytes - deleted + ROW_OVERHEAD_BYTES * this.#rows.size,
+      rest: this.#weight - bytes - deleted + ROW_OVERHEAD_BYTES * this.#usedRows.size,
     };
   }
 
@@ -93,8 +95,17 @@ export class Entries {
     const entry = this.complete.get(id);
     if (entry === undefined) return false;
     this.#weight -= entry.bytes + entry.deleted;
+    this.#countPieces(entry, -1);
     if (entry === this.#largest) this.#largest = undefined;
     return this.complete.delete(id);
+  }
+
+  #countPieces({ pieces }: Entry, step: number): void {
+    for (const { key } of pieces) {
+      const count = (this.#usedRows.get(key) ?? 0) + step;
+      if (count === 0) this.#usedRows.delete(key);
+      else this.#usedRows.set(key, count);
+    }
   }
 
   #add(piece: PlacedPiece, changes: Changes): void {
@@ -115,6 +126,7 @@ export class Entries {
       this.#forget(id);
       this.complete.set(id, entry);
       this.#weight += entry.bytes + deleted;
+      this.#countPieces(entry, 1);
       this.#largest &&= larger(entry, this.#largest);
       changes.added.push(entry);
     } catch (error) {
