@@ -10,9 +10,16 @@ import { notes, piecesOf, startNoteServer, startWithBackup, type NoteServer } fr
 const MINUTE_MS = 60_000;
 const STORAGE_FAILED = new RoomError({ errorName: 'StorageFailed', reason: 'the disk is full' });
 
-/** The server has 'saved lost', and its backup has 'saved'. */
-async function startWithText() {
+/** The server has 'saved lost', and its backup has 'saved'. With `wasDeleted`, the room has had another document before. */
+async function startWithText({ wasDeleted = false } = {}) {
   const { server, backUp, restore } = await startWithBackup();
+  if (wasDeleted) {
+    const bob = await server.open('bob');
+    bob.text.insert(0, 'old');
+    await bob.provider.flush();
+    await bob.provider.destroy();
+    await server.broker.room('note').delete();
+  }
   const browser = await startBrowser(server, 'ada');
   const tab = await browser.open();
   await tab.type('saved');
@@ -205,20 +212,7 @@ describe('after the storage was cleared', () => {
   it.each(['at the first error', 'before the rows are read', 'when all is loaded'])(
     'a refused copy outlasts a restore in a room that was once deleted, if `resume` is called %s',
     async (when) => {
-      const { server, backUp, restore } = await startWithBackup();
-      const bob = await server.open('bob');
-      bob.text.insert(0, 'old');
-      await bob.provider.flush();
-      await bob.provider.destroy();
-      await server.broker.room('note').delete();
-      const browser = await startBrowser(server, 'ada');
-      const tab = await browser.open();
-      await tab.type('saved');
-      await tab.provider.flush();
-      await backUp();
-      tab.front.resume();
-      await tab.type(' lost');
-      await tab.provider.flush();
+      const { server, restore, browser, tab } = await startWithText({ wasDeleted: true });
       server.readers.add('ada');
       await tab.clearStorage();
       await tab.type(' refused');
