@@ -195,6 +195,8 @@ export interface CountRender {
   readonly isAnswered: boolean;
   /** The device's writes since it was last at rest. Any number of the first ones may have been accepted. */
   readonly changes: readonly Change[];
+  /** Whether the tab has shown preloaded rows, which the storage may lack. */
+  readonly hadPreloaded: boolean;
 }
 
 /** For a complete count. Returns the earliest moment from `floor` on that fits it, or undefined. */
@@ -203,7 +205,7 @@ export function judgeCount(
   known: Floors,
   question: Question,
   floor: number,
-  { count, isAnswered, changes }: CountRender,
+  { count, isAnswered, changes, hadPreloaded }: CountRender,
 ): number | undefined {
   const isIn = (key: string, moment: number, accepted: number): number => {
     const own = changes.slice(accepted).filter((it) => it.key === key);
@@ -213,12 +215,16 @@ export function judgeCount(
     [...history.states.keys()].slice(first, history.now + 1);
   const sum = (of: (key: string) => number): number => KEYS.reduce((all, key) => all + of(key), 0);
   const cuts = [...changes.keys(), changes.length];
-  if (isAnswered)
-    return from(floor).find((at) => cuts.some((cut) => sum((key) => isIn(key, at, cut)) === count));
+  const exact = from(floor).find((at) =>
+    cuts.some((cut) => sum((key) => isIn(key, at, cut)) === count),
+  );
+  if (isAnswered) return exact;
   const choices = (key: string): number[] =>
     from(known.of(key)).flatMap((at) => cuts.map((cut) => isIn(key, at, cut)));
+  // As a list, the stored rows are complete as of their own time, although a closed list has shown rows that have entered since.
+  const isOfEarlierTime = hadPreloaded && exact !== undefined;
   const isPossible =
-    sum((key) => Math.min(...choices(key))) <= count &&
+    (isOfEarlierTime || sum((key) => Math.min(...choices(key))) <= count) &&
     count <= sum((key) => Math.max(...choices(key)));
   return isPossible ? floor : undefined;
 }

@@ -171,7 +171,8 @@ export class Tab {
         if (!isComplete) return undefined;
         // An evicted answer takes its rows along, and a count has no keys to which the tab's floors could apply.
         const floors = site.mayEvict ? new Floors() : known.queries.proven;
-        const moment = judgeCount(site.history, floors, question, floor, seen);
+        const hadPreloaded = this.#preloaded.size > 0;
+        const moment = judgeCount(site.history, floors, question, floor, { ...seen, hadPreloaded });
         floor = moment ?? floor;
         return moment === undefined ? `no moment from ${floor} on has this count` : undefined;
       });
