@@ -10,9 +10,16 @@ import { notes, piecesOf, startNoteServer, startWithBackup, type NoteServer } fr
 const MINUTE_MS = 60_000;
 const STORAGE_FAILED = new RoomError({ errorName: 'StorageFailed', reason: 'the disk is full' });
 
-/** The server has 'saved lost', and its backup has 'saved'. */
-async function startWithText() {
+/** The server has 'saved lost', and its backup has 'saved'. With `wasDeleted`, the room has had another document before. */
+async function startWithText({ wasDeleted = false } = {}) {
   const { server, backUp, restore } = await startWithBackup();
+  if (wasDeleted) {
+    const bob = await server.open('bob');
+    bob.text.insert(0, 'old');
+    await bob.provider.flush();
+    await bob.provider.destroy();
+    await server.broker.room('note').delete();
+  }
   const browser = await startBrowser(server, 'ada');
   const tab = await browser.open();
   await tab.type('saved');
@@ -65,6 +72,23 @@ async function startWithLargeText(bytes: number, quotas = {}) {
   await tab.type('x'.repeat(bytes));
   await tab.provider.flush();
   return { server, browser, tab };
+}
+
+/** The tab writes a copy offline, which is sent when no document is open. Returns the names of the refusals that the app discards. */
+async function discardRestOfCopy(browser: Browser, tab: Tab): Promise<string[]> {
+  const refusals: string[] = [];
+  browser.isOffline = true;
+  await tab.clearStorage();
+  await tab.type(' later');
+  await tab.kill();
+  const next = await browser.open();
+  await next.provider.destroy();
+  next.front.onRefused((write) => (refusals.push(write.errorName), write.discard()));
+  browser.isOffline = false;
+  next.front.resume();
+  await sent(next);
+  await next.kill();
+  return refusals;
 }
 
 describe('after the storage was cleared', () => {
@@ -188,20 +212,7 @@ describe('after the storage was cleared', () => {
   it.each(['at the first error', 'before the rows are read', 'when all is loaded'])(
     'a refused copy outlasts a restore in a room that was once deleted, if `resume` is called %s',
     async (when) => {
-      const { server, backUp, restore } = await startWithBackup();
-      const bob = await server.open('bob');
-      bob.text.insert(0, 'old');
-      await bob.provider.flush();
-      await bob.provider.destroy();
-      await server.broker.room('note').delete();
-      const browser = await startBrowser(server, 'ada');
-      const tab = await browser.open();
-      await tab.type('saved');
-      await tab.provider.flush();
-      await backUp();
-      tab.front.resume();
-      await tab.type(' lost');
-      await tab.provider.flush();
+      const { server, restore, browser, tab } = await startWithText({ wasDeleted: true });
       server.readers.add('ada');
       await tab.clearStorage();
       await tab.type(' refused');
@@ -301,6 +312,22 @@ describe('after the storage was cleared', () => {
         expect((await server.open('bob')).text.toString().slice(30_000)).toBe(' refused');
       },
     );
+
+    it('pieces whose rest the app has discarded take only space, and a full room is reported', async () => {
+      const { server, browser, tab } = await start();
+      expect(await discardRestOfCopy(browser, tab)).toContain('QuotaExceeded');
+      const left = await copiedPieces(server);
+      expect(left).not.toEqual([]);
+      const next = await browser.open();
+      await next.type(' more');
+      await next.provider.flush();
+      const { text, provider, errors } = await server.open('bob');
+      expect(text.toString().slice(30_000)).toBe(' later more');
+      expect([provider.getSnapshot().hasGaps, errors, next.errors]).toEqual([false, [], []]);
+      await next.type('y'.repeat(8000));
+      await expect(next.provider.flush()).rejects.toMatchObject({ errorName: 'QuotaExceeded' });
+      expect(await copiedPieces(server)).toEqual(left);
+    });
 
     it.each(['writer', 'reader'])('a %s who finds pieces of an ended tab goes on', async (role) => {
       const { server, browser, tab } = await start();
