@@ -1,6 +1,7 @@
 /** Tests what pages learn when the database of their mutations has lost calls that the log still has, in virtual time. */
 import { expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
+import { replaceOrigins } from '../testing/client-page.ts';
 import { RECOVERY_MS, ROOM, start } from '../testing/database-world.ts';
 import { add, cards } from '../testing/test-board.ts';
 
@@ -161,6 +162,20 @@ it.each([
     expect([database.calls.size, confined.length]).toEqual([3, count]);
   },
 );
+
+it('refuses a call whose origin it cannot read', async () => {
+  const { world, database, page, room, refused, commit, comeBack, lose, mend } = await start();
+  room.rows(cards).subscribe(() => {});
+  await commit('shown', undefined, undefined, true);
+  page.setOffline(true);
+  await lose();
+  await mend();
+  await world.result(room.mutate(add, 'stale'));
+  page.onConnection = (connection) => replaceOrigins(connection, '[1,0,[[1,2,3]],null]');
+  await comeBack();
+  expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'stale' }]);
+  expect(database.calls.size).toBe(1);
+});
 
 it('a page asks again if the database cannot tell', async () => {
   const { world, database, refused, restart, commit } = await start();

@@ -4,7 +4,7 @@ import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { query } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { whileStopped } from '../testing/backups.ts';
-import { dropMessages, watched } from '../testing/client-page.ts';
+import { dropMessages, replaceOrigins, watched } from '../testing/client-page.ts';
 import {
   PATIENCE_MS,
   SECRET,
@@ -12,6 +12,7 @@ import {
   announce,
   notes,
   plain,
+  rename,
   replies,
   start,
   tasks,
@@ -219,6 +220,62 @@ it.each(WRITES)(
   },
 );
 
+describe('a write whose origin', () => {
+  it.each([
+    '[1,0,[[1,2,3]],null]',
+    `[1,0,[[${Array(14).fill(1)}]],null]`,
+    '[1,0,[],null,1,"later"]',
+    '[',
+    'text',
+    7,
+  ])('is %s is refused, and can be resent', async (origin) => {
+    const { world, run, bob, shownTo, restore, hide } = await startShowing();
+    await hide();
+    await restore();
+    await run(bob.room.update(tasks, 'a', { title: SECRET }));
+    bob.page.onConnection = (connection) => replaceOrigins(connection, origin);
+    await bob.comeBack();
+    expect(await shownTo('cat')).not.toContain(SECRET);
+
+    const refused: RefusedWrite[] = [];
+    bob.front.onRefused((it) => refused.push(it));
+    await world.wait(10);
+    expect(refused).toMatchObject([
+      { errorName: 'Superseded', reason: expect.stringContaining('cannot read') },
+    ]);
+    await run(refused[0]!.resend().then((it) => it.settled()));
+    expect(await shownTo('cat')).toContain(SECRET);
+  });
+
+  it.each(['[1767225600000]', '[1767225600000,0]', '[Infinity]', '[Infinity,0]'])(
+    'is %s, which names no rows, is stored',
+    async (origin) => {
+      const { bob, accepted } = await startShowing();
+      bob.page.setOffline(true);
+      bob.page.onConnection = (connection) => replaceOrigins(connection, origin);
+      await bob.comeBack();
+      await accepted(bob.room.mutate(rename, 'new'));
+    },
+  );
+
+  it('has only a time is refused if it is lost and has no proof', async () => {
+    const { world, run, onServer, ann, bob, accepted, shownTo, restore } = await start();
+    await run(onServer().publish(plain, { key: 'a', value: {} }));
+    watched(bob.room.rows(plain));
+    await world.wait(1000);
+    bob.page.hiddenFields = ['proof'];
+    bob.page.setOffline(true);
+    await bob.comeBack();
+    await accepted(ann.room.update(tasks, 'a', { isPrivate: true }));
+    await accepted(bob.room.mutate(rename, SECRET));
+    expect(await bob.kept()).toMatchObject([{ origin: expect.stringMatching(/^\[\d+]$/) }]);
+    await restore();
+    await bob.comeBack();
+    expect(await shownTo('cat')).not.toContain(SECRET);
+    expect(bob.refusals()).toEqual(['Superseded']);
+  });
+});
+
 describe('a write on a row that shows several pending writes', () => {
   /** Bob's lost write has made the row private. It will be refused, because Ann never returns. */
   async function startWithLostWrite() {
@@ -291,11 +348,11 @@ describe('a write on a row that shows several pending writes', () => {
       const { run, bob, shownTo, restore, hide } = await startShowing();
       await hide();
       await restore();
-      const rename = (title: string) => bob.room.update(tasks, 'a', { title });
-      for (let n = 0; n < 12; n++) await run(rename(`between ${n}`));
+      const retitle = (title: string) => bob.room.update(tasks, 'a', { title });
+      for (let n = 0; n < 12; n++) await run(retitle(`between ${n}`));
       const call = bob.room.mutate(announce, 'news');
       for (let n = 0; n < ticks; n++) await Promise.resolve();
-      await run(Promise.all([call, rename('previewed'), rename('again'), rename(SECRET)]));
+      await run(Promise.all([call, retitle('previewed'), retitle('again'), retitle(SECRET)]));
       await bob.comeBack(PATIENCE_MS);
       expect(await shownTo('cat')).not.toContain(SECRET);
     },

@@ -219,6 +219,22 @@ export function dropMessages(connection: Connection, types: readonly FromPage['t
   };
 }
 
+/** The server gets the page's writes with this `origin`, as from a faulty or later release. */
+export function replaceOrigins(connection: Connection, origin: string | number): void {
+  const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+  const send = connection.send.bind(connection);
+  connection.send = (chunks) => {
+    const sent: Uint8Array[] = [];
+    for (const chunk of chunks) frames.add(chunk, false);
+    for (let frame; (frame = frames.next());) {
+      const message = frame.message as FromPage;
+      if (message.type === 'write' && message.origin !== undefined) message.origin = origin;
+      sent.push(frameHead(message, frame.body.length), frame.body);
+    }
+    return send(sent);
+  };
+}
+
 export function hideFields(connection: Connection, fields: readonly string[]): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const start = connection.start.bind(connection);

@@ -4,6 +4,7 @@
  * For writes without a proof, see seen-basis.ts.
  */
 import { PROOF_HEADER, parseRecordKey } from '../../records/keys.ts';
+import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import { tagOf } from '../log/row-versions.ts';
@@ -22,7 +23,7 @@ import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Place } from './orphans.ts';
 import type { Prover } from './proofs.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
-import { hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
+import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import type { WritePlan } from './write-plan.ts';
 
@@ -84,13 +85,18 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   const basis = basisOf(touched, listedMax);
   if (write.call && write.acceptedMs && changesLaterRow(place, touched, write.acceptedMs))
     return ROW_CHANGED;
-  if (write.acceptedMs !== undefined && hasProof(write)) {
+  const isProven = write.acceptedMs !== undefined && hasProof(write);
+  const seen = isProven ? undefined : seenBy(write);
+  if (isProven) {
     const first = openBasis(sender, write, write.origin as string);
     const presence = first ? await presenceOf(it, first, basis, touched) : 'lost';
     if (presence === 'awaited') waitForLostWrite(sender, partition, write);
     if (presence !== 'present') return 'reason' in verdict ? verdict : BASIS_LOST;
-  } else if (write.origin !== undefined || write.acceptedMs !== undefined) {
-    const isMet = await meetsSeenRows(it, verdict, touched);
+  } else if (seen === 'unreadable') {
+    it.onUndone();
+    if (!('reason' in verdict)) return ORIGIN_UNREADABLE;
+  } else if (seen !== undefined) {
+    const isMet = await meetsSeenRows(it, seen, verdict, touched);
     if (!isMet && !('reason' in verdict)) return SEEN_LOST;
   } else if (it.hasSeenLostRecords && !('reason' in verdict)) {
     const needsRows = write.call !== undefined || neededBy(write, verdict, touched).length > 0;
@@ -110,13 +116,12 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
 /** Fails with `AwaitsLostWrite`. */
 async function meetsSeenRows(
   { sender, partition, write, proofCount, onUndone }: Based,
+  seen: Seen,
   verdict: Accepted | Prepared | Refused,
   touched: Touched,
 ): Promise<boolean> {
   const { written, ancestors, isGuarded } = touched;
-  const seen = seenBy(write);
   const isRefused = 'reason' in verdict;
-  if (seen === undefined) return true;
   const isWhole = isWholeRow(write, verdict);
   const needed = neededBy(write, verdict, touched);
   const keys = [...ancestors, ...[...needed, ...(isWhole ? [] : written)].map(({ key }) => key!)];

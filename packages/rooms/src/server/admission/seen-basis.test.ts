@@ -32,4 +32,14 @@ it.each([
   `[1,0,[[${Array(14).fill(1)}]],null]`,
   '[1,0,[],[[1,1e300,0,0]]]',
   `[1,0,[${Array(33).fill('[0,0,0,0]')}],null]`,
-])('ignores %s', (origin) => expect(read(origin)).toBeUndefined());
+  '[1,0,[],null,2]',
+  '[1,0,[],null,1,0.5]',
+])('cannot read %s', (origin) => expect(read(origin)).toBe('unreadable'));
+
+it('reads the last undone write behind an origin of the first pages', () => {
+  expect(read('[7,0,[[1,5,0,3]],null,null,2]')).toEqual([7, 0, [[1, 5, 0, 3]], null, 0, 2]);
+});
+
+it.each(['[0]', '[-1]', '[1767225600000,7]', '[Infinity,7]'])('finds no rows in %s', (origin) =>
+  expect(read(origin)).toBeUndefined(),
+);

@@ -7,6 +7,7 @@ import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, type Seen, type SeenRow } from '../../w
 import { undoneWritesKeyOf, type LogRecord } from '../log/log-record.ts';
 import { resentTimeKeyOf } from '../log/row-versions.ts';
 import { isUndoneUpTo, isVersionUndone, type Claimed } from '../log/undone-states.ts';
+import type { Refused } from '../log/writes/write.ts';
 import type { Presence } from './basis.ts';
 import type { SentWrite } from './validate-form.ts';
 
@@ -30,8 +31,17 @@ interface Shown extends Partial<Pick<Claimed, 'boundMs' | 'isWatched'>> {
   readonly hasView?: true;
 }
 
+export const ORIGIN_UNREADABLE: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the server cannot read what the page was showing when this write was made, so it cannot rule out that a restore has undone that',
+};
+
+/** The forms of wire/seen.ts that name no rows. A tab that does not know its time bound has Infinity for it. */
+const NAMES_NO_ROWS = /^\[(-?[\d.]+|Infinity)(,\d+)?]$/;
+
 /** The proof of a lost write is in base64. */
-export const hasProof = ({ origin }: SentWrite): boolean =>
+export const hasProof = ({ origin }: WriteAge): boolean =>
   typeof origin === 'string' && !origin.startsWith('[');
 
 const isRow = (row: unknown): boolean =>
@@ -45,16 +55,24 @@ const isOffset = (offset: unknown): boolean =>
 const isList = (rows: unknown): boolean =>
   Array.isArray(rows) && rows.length <= SEEN_ROWS_MAX && rows.every(isRow);
 
-/** Undefined if the page has said nothing that can be read. Of a lost write, its first offset and time say a little. */
-export function seenBy({ origin, acceptedMs }: WriteAge): Seen | undefined {
-  if (typeof origin !== 'string')
-    return acceptedMs === undefined
-      ? undefined
-      : [origin === undefined ? Number.MAX_SAFE_INTEGER : origin - 1, acceptedMs, [], null];
+/**
+ * Undefined if the page has said nothing about rows, which is different from saying something that cannot be read.
+ * Of a lost write, its first offset and time say a little. It is not for a lost write that `hasProof`.
+ */
+export function seenBy({ origin, acceptedMs }: WriteAge): Seen | 'unreadable' | undefined {
+  if (typeof origin === 'string' && !NAMES_NO_ROWS.test(origin))
+    return parseSeen(origin) ?? 'unreadable';
+  if (typeof origin === 'number')
+    return acceptedMs === undefined ? 'unreadable' : [origin - 1, acceptedMs, [], null];
+  return acceptedMs === undefined ? undefined : [Number.MAX_SAFE_INTEGER, acceptedMs, [], null];
+}
+
+function parseSeen(origin: string): Seen | undefined {
   try {
     const [offset, boundMs, named, read, watched, lastUndone] = JSON.parse(origin) as Seen;
     const isValid = isOffset(offset) && Number.isFinite(boundMs) && isList(named);
     if (!isValid || !isList(read ?? [])) return undefined;
+    if (![0, 1].includes(watched ?? 0) || !isOffset(lastUndone ?? 0)) return undefined;
     const seen = [offset, boundMs, named, read ?? null] as const;
     if (isOffset(lastUndone)) return [...seen, watched === 1 ? 1 : 0, lastUndone!];
     return watched === 1 ? [...seen, watched] : seen;
@@ -66,7 +84,7 @@ export function seenBy({ origin, acceptedMs }: WriteAge): Seen | undefined {
 /** What the tab of a call had shown. Without a view, the call's `origin` has at most a time bound and an offset (wire/seen.ts). */
 export function shownBy(call: WriteAge): Shown {
   if (typeof call.origin !== 'string') return {};
-  const seen = seenBy(call);
+  const seen = parseSeen(call.origin);
   if (seen !== undefined)
     return { boundMs: seen[1], offset: seen[0], hasView: true, isWatched: seen[4] === 1 };
   const [, bound, offset] = /^\[(\d{1,15})(?:,(\d{1,15}))?]$/.exec(call.origin) ?? [];

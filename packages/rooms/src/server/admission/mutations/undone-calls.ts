@@ -15,7 +15,7 @@ import { restoredMsOf } from '../../log/restore-time.ts';
 import { isUndoneUpTo } from '../../log/undone-states.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import type { Services } from '../../services.ts';
-import { hasProof, shownBy } from '../seen-basis.ts';
+import { ORIGIN_UNREADABLE, hasProof, seenBy, shownBy } from '../seen-basis.ts';
 import type { SentWrite } from '../validate-form.ts';
 
 export const UNDONE: Refused = {
@@ -70,6 +70,8 @@ export async function whyUndone(
   { atMs, proofCount }: Arrival,
   incarnation: string,
 ): Promise<Refused | Confinement | undefined> {
+  const isProven = write.acceptedMs !== undefined && hasProof(write);
+  if (!isProven && seenBy(write) === 'unreadable') return ORIGIN_UNREADABLE;
   // The proof of an accepted call has replaced what its tab had shown.
   const { boundMs = write.acceptedMs, offset, hasView, isWatched } = shownBy(write);
   const note = await noteOf(services.logs, incarnation);
