@@ -1,8 +1,9 @@
 /** Tests that the views of events do not go back when the storage is behind what their tab has shown. */
 import { preloadedTimeline } from '@odradek/rooms';
+import { defineApp, type App } from '@odradek/rooms/app';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
-import { ClientPage, watched } from '../testing/client-page.ts';
+import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
 import { notes, startBoard } from '../testing/test-board.ts';
 
 const name = 'team/1';
@@ -18,8 +19,8 @@ const renders = ({ all }: { all: Snapshot[] }): string[] =>
   all.map(textOf).filter((text, at, texts) => text && text !== texts[at - 1]);
 
 /** The room has the events a, b and c. */
-async function start() {
-  const world = await startBoard();
+async function start(app?: App) {
+  const world = await startBoard(app);
   const serverRoom = () => world.servers[0]!.server!.room(name);
   const page = new ClientPage(world, 'ann');
   const room = page.front().room(name);
@@ -145,6 +146,87 @@ describe('a timeline whose storage has missed', () => {
       expect(textOf(shown())).toBe(state === 'closed' ? '' : 'abc');
     },
   );
+});
+
+describe('after the outbox has forgotten an edit that the copy lacks, a timeline', () => {
+  const all = { notes: () => true };
+  const app = defineApp({
+    topics: [notes],
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { 'team/:id': { read: () => true, write: all, edit: all, remove: all } },
+  });
+
+  /** Ann has changed her event d to D, and also has the event x. The records of her subscription are late. */
+  async function startEdited(beforeEdit?: (device: Device) => Promise<void>) {
+    const device = await start(app);
+    const { world, page, room } = device;
+    const late = { isOn: false, deliver: (): boolean => false };
+    page.setOffline(true);
+    page.onConnection = (connection) => {
+      late.deliver = holdMessages(connection, ({ type }) => late.isOn && type === 'records');
+    };
+    await device.reconnect();
+    const shown = await device.open();
+    for (const value of 'xd') await world.result(room.publish(notes, { value }));
+    await world.wait(5000);
+    const own = shown().messages.at(-2)!;
+    await beforeEdit?.(device);
+    late.isOn = true;
+    const edit = await world.result(room.edit(notes, shown().messages.at(-1)!, 'D'));
+    await world.result(edit.settled());
+    async function forget(): Promise<void> {
+      await device.edit('D', 'E');
+      // The outbox asks for changed events after a removal of its own.
+      await world.result(room.remove(notes, own));
+      await world.wait(4000);
+    }
+    return { ...device, shown, late, forget };
+  }
+
+  it('that is open keeps the edit until the copy has it', async () => {
+    const { world, shown, late, forget } = await startEdited();
+    await forget();
+    while (late.deliver()) await world.wait(10);
+    expect(renders(shown).join()).toMatch(/,abcxd,abcxD,abcD,abcE$/);
+  });
+
+  it('that is opened later shows nothing until the server has answered', async () => {
+    const device = await startEdited();
+    await device.close(device.shown);
+    await device.forget();
+    device.page.setOffline(true);
+    const shown = await device.open();
+    expect(renders(shown)).toEqual([]);
+    device.late.isOn = false;
+    await device.reconnect();
+    expect(renders(shown)).toEqual(['abcE']);
+  });
+
+  it('that was open then does not go back when it is opened again', async () => {
+    const device = await startEdited();
+    await device.forget();
+    device.page.setOffline(true);
+    await device.close(device.shown);
+    expect(renders(await device.open())).toEqual([]);
+  });
+
+  it('lets go of the edit if a restore has lost it', async () => {
+    let restore!: () => Promise<void>;
+    const device = await startEdited(async ({ world }) => {
+      restore = await backUp(world);
+      await world.wait(3000);
+    });
+    await device.forget();
+    device.page.setOffline(true);
+    device.late.isOn = false;
+    await restore();
+    await device.reconnect();
+    await device.world.wait(5000);
+    const fresh = watched(device.page.front().room(name).timeline(notes));
+    await device.world.wait(300);
+    expect(textOf(device.shown())).toBe(textOf(fresh()));
+    expect(textOf(fresh())).toMatch(/d$/);
+  });
 });
 
 describe('a timeline that is opened again offline shows the stored events', () => {

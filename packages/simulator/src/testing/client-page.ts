@@ -235,6 +235,35 @@ export function replaceOrigins(connection: Connection, origin: string | number):
   };
 }
 
+/** The server's messages wait if `isHeld` says so. The result delivers the next one, and returns false if there is none. */
+export function holdMessages(
+  connection: Connection,
+  isHeld: (message: FromServer) => boolean,
+): () => boolean {
+  const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
+  const start = connection.start.bind(connection);
+  const waiting: (() => void)[] = [];
+  connection.start = (handler) =>
+    start({
+      onDrain: () => handler.onDrain(),
+      onClose: (...reason) => handler.onClose(...reason),
+      onBytes(bytes) {
+        frames.add(bytes, false);
+        for (let frame; (frame = frames.next());) {
+          const message = frame.message as FromServer;
+          const copy = Uint8Array.of(...frameHead(message, frame.body.length), ...frame.body);
+          if (isHeld(message)) waiting.push(() => handler.onBytes(copy, true));
+          else handler.onBytes(copy, true);
+        }
+      },
+    });
+  return () => {
+    const deliver = waiting.shift();
+    deliver?.();
+    return deliver !== undefined;
+  };
+}
+
 export function hideFields(connection: Connection, fields: readonly string[]): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const start = connection.start.bind(connection);

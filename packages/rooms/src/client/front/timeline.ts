@@ -1,11 +1,15 @@
 import { ClientClosed, ConnectionLost } from '@odradek/client/client-errors';
+import { targetOf } from '../../records/changes.ts';
 import type { Timeline, TimelineSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
-import type { CopiedRecord } from '../storage/format.ts';
+import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import type { Writes } from '../store/record-store.ts';
 import { EventView } from './event-view.ts';
 import type { RoomContext } from './lazy-store.ts';
-import { eventIdOf, isNewer } from './messages.ts';
+import { contentOf, eventIdOf, isNewer } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
+import { strippedWrites } from './stripped-writes.ts';
+import { NO_MARKS } from './view.ts';
 import { Waiting } from './waiting.ts';
 
 /** After `loadOlder`, so many events may follow before the oldest are pushed out. */
@@ -15,6 +19,8 @@ export function checkCount(name: string, count: number): void {
   if (count !== Infinity && !(Number.isInteger(count) && count >= 1))
     throw new RangeError(`\`${name}\` is ${count}: use a whole number from 1, or Infinity`);
 }
+
+const isChange = (write: StoredWrite): boolean => targetOf(contentOf(write)) !== undefined;
 
 export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implements Timeline<V> {
   readonly #last: number;
@@ -28,6 +34,10 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   #showsOlder = false;
   /** Whether it leaves out events of a later version. */
   #lacksNewer = false;
+  /** The connection on which it was last live. */
+  #liveAt: number | undefined;
+  /** The last write that was accepted before that. If a live copy lacks such a write, a restore has lost it. */
+  #judgedSequence = 0;
 
   constructor(room: RoomContext, topic: AnyTopic, last: number, keep: number) {
     super(room, topic);
@@ -71,8 +81,44 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     return this.wantOf(Math.max(this.#count, this.#ids.length), this.#keep);
   }
 
-  protected apply({ change, count, fill }: CopyUpdate): void {
+  /** An accepted edit or removal that the outbox has let go stays until the copy has it, because its event would go back. */
+  protected override writesToShow(): Writes['lane'] {
+    const writes = super.writesToShow();
+    for (const [{ write }, offset] of strippedWrites(this.store, this.room.mirror))
+      if (write.sequence > this.#judgedSequence && isChange(write))
+        writes.set(write.sequence, { ...write, outcome: { state: 'sent', offset } });
+    return writes;
+  }
+
+  /** The next timeline can only predict the changes that the outbox still has. For the others, it has to wait for a later copy. */
+  protected override deactivate(): void {
+    const { mirror, shownOffsets } = this.room;
+    const raise = (seenOffset: number): void => {
+      const seen = shownOffsets.eventsOf(this.lane) ?? { ...NO_MARKS, seenOffset: -1 };
+      if (seenOffset > seen.seenOffset)
+        shownOffsets.setEvents(this.lane, { ...seen, seenOffset, seenLiveAt: undefined });
+    };
+    for (const [{ write }, offset] of strippedWrites(this.store, mirror))
+      if (isChange(write)) raise(offset);
+    for (const { write } of this.store.layers.scan())
+      if (isChange(write))
+        mirror.onForgotten.set(write.sequence, ({ timestampMs }, offset) => {
+          // A write that was not stored yet may have lost its number to that of another tab.
+          if (timestampMs === write.timestampMs) raise(offset);
+        });
+    super.deactivate();
+  }
+
+  protected apply({ change, count, fill, isReady, failure }: CopyUpdate): void {
     if (change !== undefined) {
+      const isLive = isReady && !failure && this.room.status().connection === 'online';
+      if (isLive && (change.liveAt === undefined || change.liveAt !== this.#liveAt)) {
+        const accepted = this.writesToShow()
+          .scan()
+          .findLast(({ outcome }) => outcome);
+        this.#liveAt = change.liveAt;
+        this.#judgedSequence = accepted?.sequence ?? this.#judgedSequence;
+      }
       if (change.isFirst) [this.#ids, this.#hasOlder] = [[], change.hasOlder];
       for (const record of change.records) {
         const id = eventIdOf(change.writer, record);
@@ -102,6 +148,8 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     [this.#ids, this.#hasOlder, this.#showsOlder] = [[], false, false];
     [this.#count, this.#answer] = [this.#last, undefined];
     this.#lacksNewer = false;
+    this.#liveAt = undefined;
+    this.#judgedSequence = 0;
     this.#loads.check();
   }
 

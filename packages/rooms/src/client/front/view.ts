@@ -159,10 +159,15 @@ export abstract class View<V, Snapshot>
     return this.marks;
   }
 
+  /** A snapshot, by sequence number. */
+  protected writesToShow(): Writes['lane'] {
+    return this.room.mirror.lanes.snapshot(this.lane);
+  }
+
   #writes(): Writes {
     const { mirror, user, patterns } = this.room;
     const { lastOffset, writer, ownSequence } = this.confirmedMarks();
-    const lane = mirror.lanes.snapshot(this.lane);
+    const lane = this.writesToShow();
     const [next] = lane.scan({ after: ownSequence }, 1);
     // The copy may have counted a lost write as confirmed until now. A rerun can change the marks, so there is only one.
     const isLeftOut = next?.acceptedMs && !next.outcome && !this.store.layers.get(next.sequence);
