@@ -47,7 +47,8 @@ export const checkRows: RowsCheck = (room, topic, deliver) => {
         const records = change.records.flatMap((row) =>
           outdated.has(row.key!) ? (verdict.later.get(row.key!)?.row ?? []) : row,
         );
-        const lacksRow = change.lacksRow || verdict.lacksRow;
+        // Under a view or after a restore, the offset of a later version does not show that the rows are from different times.
+        const lacksRow = change.lacksRow || outdated.size > 0;
         deliver({ ...update, change: { ...change, records, lacksRow } });
         for (const it of waiting.splice(0)) pass(it);
       });
