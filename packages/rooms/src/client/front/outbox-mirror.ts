@@ -37,8 +37,8 @@ export class OutboxMirror {
   delays: readonly Delay[] = [];
   readonly lanes = new Lanes();
   readonly unstored = new UnstoredWrites(this.lanes);
-  /** By sequence number. Each is called if the outbox forgets that accepted write while views may still need it. */
-  readonly onForgotten = new Map<number, (write: StoredWrite, offset: number) => void>();
+  /** By sequence number. */
+  readonly #onForgotten = new Map<number, (write?: StoredWrite) => void>();
   readonly #listener: MirrorListener;
   readonly #writes = new Map<number, StoredWrite>();
   /** The pending writes that the session knows, in their order, and those that it does not know yet. */
@@ -72,6 +72,18 @@ export class OutboxMirror {
     return this.#writes.get(sequence);
   }
 
+  /** Calls the listener if the outbox forgets this write after its acceptance, while views may still need it. It replaces an earlier listener. */
+  whenForgotten(
+    { sequence, timestampMs }: StoredWrite,
+    listener: (offset: number, write: StoredWrite) => void,
+  ): void {
+    this.#onForgotten.set(sequence, (write) => {
+      // A write that was not stored yet may have lost its number to that of another tab.
+      if (write?.body && write.outcome?.state === 'sent' && write.timestampMs === timestampMs)
+        listener(write.outcome.offset, write);
+    });
+  }
+
   /** By room, the first write that may still be refused for the app. A write that is sent again after a restore does not count. */
   firstPendingByRoom(): Map<string, number> {
     const first = new Map<string, number>();
@@ -99,10 +111,8 @@ export class OutboxMirror {
     const missing = isFirst ? [...this.#writes.keys()].filter((it) => !kept.has(it)) : removed;
     for (const gone of missing) {
       if (gone > sequence) continue;
-      const write = this.#writes.get(gone);
-      if (write?.body && write.outcome?.state === 'sent')
-        this.onForgotten.get(gone)?.(write, write.outcome.offset);
-      this.onForgotten.delete(gone);
+      this.#onForgotten.get(gone)?.(this.#writes.get(gone));
+      this.#onForgotten.delete(gone);
       this.#remove(gone, cancelled?.includes(gone) ? CANCELLED : 'unknown');
     }
     this.#sequence = sequence;

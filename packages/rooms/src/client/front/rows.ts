@@ -55,13 +55,11 @@ export function withRowsCheck<T>(check: RowsCheck, floors: typeof floorsOf, user
  * forgotten it by then, as it does when its row is deleted. From then on, the tab must not show the rows that it has replaced.
  */
 function guardReplaced(room: RoomContext, topic: AnyTopic, { write, written }: Layer): void {
-  const { sequence, timestampMs, key } = write;
+  const { sequence, key } = write;
   const { mirror, shownOffsets } = room;
   const floors = floorsIn?.(room, topic);
   if (key === null) floors?.notePrediction(sequence, [...written.keys()]);
-  mirror.onForgotten.set(sequence, (forgotten, offset) => {
-    // A write that was not stored yet may have lost its number to that of another tab.
-    if (forgotten.timestampMs !== timestampMs) return;
+  mirror.whenForgotten(write, (offset, forgotten) => {
     const seen = shownOffsets.rowsOf(forgotten);
     if (floors) floors.noteAccepted(forgotten, offset);
     else if (offset > seen.seenOffset)

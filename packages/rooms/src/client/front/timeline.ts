@@ -9,7 +9,6 @@ import type { RoomContext } from './lazy-store.ts';
 import { contentOf, eventIdOf, isNewer } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import { strippedWrites } from './stripped-writes.ts';
-import { NO_MARKS } from './view.ts';
 import { Waiting } from './waiting.ts';
 
 /** After `loadOlder`, so many events may follow before the oldest are pushed out. */
@@ -34,8 +33,8 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   #showsOlder = false;
   /** Whether it leaves out events of a later version. */
   #lacksNewer = false;
-  /** The connection on which it was last live. */
-  #liveAt: number | undefined;
+  /** The connection on which it was last live. A session of an earlier release names none, so each of its changes counts as a new one. */
+  #liveAt = 0;
   /** The last write that was accepted before that. If a live copy lacks such a write, a restore has lost it. */
   #judgedSequence = 0;
 
@@ -94,30 +93,24 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   protected override deactivate(): void {
     const { mirror, shownOffsets } = this.room;
     const raise = (seenOffset: number): void => {
-      const seen = shownOffsets.eventsOf(this.lane) ?? { ...NO_MARKS, seenOffset: -1 };
-      if (seenOffset > seen.seenOffset)
+      const seen = shownOffsets.eventsOf(this.lane);
+      if (seen && seenOffset > seen.seenOffset)
         shownOffsets.setEvents(this.lane, { ...seen, seenOffset, seenLiveAt: undefined });
     };
     for (const [{ write }, offset] of strippedWrites(this.store, mirror))
       if (isChange(write)) raise(offset);
     for (const { write } of this.store.layers.scan())
-      if (isChange(write))
-        mirror.onForgotten.set(write.sequence, ({ timestampMs }, offset) => {
-          // A write that was not stored yet may have lost its number to that of another tab.
-          if (timestampMs === write.timestampMs) raise(offset);
-        });
+      if (isChange(write)) mirror.whenForgotten(write, raise);
     super.deactivate();
   }
 
   protected apply({ change, count, fill, isReady, failure }: CopyUpdate): void {
     if (change !== undefined) {
       const isLive = isReady && !failure && this.room.status().connection === 'online';
-      if (isLive && (change.liveAt === undefined || change.liveAt !== this.#liveAt)) {
-        const accepted = this.writesToShow()
-          .scan()
-          .findLast(({ outcome }) => outcome);
-        this.#liveAt = change.liveAt;
-        this.#judgedSequence = accepted?.sequence ?? this.#judgedSequence;
+      if (isLive && change.liveAt !== this.#liveAt) {
+        this.#liveAt = change.liveAt ?? 0;
+        for (const { outcome, sequence } of this.writesToShow().scan())
+          if (outcome) this.#judgedSequence = sequence;
       }
       if (change.isFirst) [this.#ids, this.#hasOlder] = [[], change.hasOlder];
       for (const record of change.records) {
@@ -148,8 +141,6 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     [this.#ids, this.#hasOlder, this.#showsOlder] = [[], false, false];
     [this.#count, this.#answer] = [this.#last, undefined];
     this.#lacksNewer = false;
-    this.#liveAt = undefined;
-    this.#judgedSequence = 0;
     this.#loads.check();
   }
 
