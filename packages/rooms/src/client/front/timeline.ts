@@ -1,11 +1,14 @@
 import { ClientClosed, ConnectionLost } from '@odradek/client/client-errors';
+import { targetOf } from '../../records/changes.ts';
 import type { Timeline, TimelineSnapshot } from '../api.ts';
 import type { CopyUpdate, Want } from '../link.ts';
-import type { CopiedRecord } from '../storage/format.ts';
+import type { CopiedRecord, StoredWrite } from '../storage/format.ts';
+import type { Writes } from '../store/record-store.ts';
 import { EventView } from './event-view.ts';
 import type { RoomContext } from './lazy-store.ts';
-import { eventIdOf, isNewer } from './messages.ts';
+import { contentOf, eventIdOf, isNewer } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
+import { strippedWrites } from './stripped-writes.ts';
 import { Waiting } from './waiting.ts';
 
 /** After `loadOlder`, so many events may follow before the oldest are pushed out. */
@@ -15,6 +18,8 @@ export function checkCount(name: string, count: number): void {
   if (count !== Infinity && !(Number.isInteger(count) && count >= 1))
     throw new RangeError(`\`${name}\` is ${count}: use a whole number from 1, or Infinity`);
 }
+
+const isChange = (write: StoredWrite): boolean => targetOf(contentOf(write)) !== undefined;
 
 export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implements Timeline<V> {
   readonly #last: number;
@@ -28,6 +33,10 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   #showsOlder = false;
   /** Whether it leaves out events of a later version. */
   #lacksNewer = false;
+  /** The connection on which it was last live. A session of an earlier release names none, so each of its changes counts as a new one. */
+  #liveAt = 0;
+  /** The last write that was accepted before that. If a live copy lacks such a write, a restore has lost it. */
+  #judgedSequence = 0;
 
   constructor(room: RoomContext, topic: AnyTopic, last: number, keep: number) {
     super(room, topic);
@@ -71,8 +80,38 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     return this.wantOf(Math.max(this.#count, this.#ids.length), this.#keep);
   }
 
-  protected apply({ change, count, fill }: CopyUpdate): void {
+  /** An accepted edit or removal that the outbox has let go stays until the copy has it, because its event would go back. */
+  protected override writesToShow(): Writes['lane'] {
+    const writes = super.writesToShow();
+    for (const [{ write }, offset] of strippedWrites(this.store, this.room.mirror))
+      if (write.sequence > this.#judgedSequence && isChange(write))
+        writes.set(write.sequence, { ...write, outcome: { state: 'sent', offset } });
+    return writes;
+  }
+
+  /** The next timeline can only predict the changes that the outbox still has. For the others, it has to wait for a later copy. */
+  protected override deactivate(): void {
+    const { mirror, shownOffsets } = this.room;
+    const raise = (seenOffset: number): void => {
+      const seen = shownOffsets.eventsOf(this.lane);
+      if (seen && seenOffset > seen.seenOffset)
+        shownOffsets.setEvents(this.lane, { ...seen, seenOffset, seenLiveAt: undefined });
+    };
+    for (const [{ write }, offset] of strippedWrites(this.store, mirror))
+      if (isChange(write)) raise(offset);
+    for (const { write } of this.store.layers.scan())
+      if (isChange(write)) mirror.whenForgotten(write, raise);
+    super.deactivate();
+  }
+
+  protected apply({ change, count, fill, isReady, failure }: CopyUpdate): void {
     if (change !== undefined) {
+      const isLive = isReady && !failure && this.room.status().connection === 'online';
+      if (isLive && change.liveAt !== this.#liveAt) {
+        this.#liveAt = change.liveAt ?? 0;
+        for (const { outcome, sequence } of this.writesToShow().scan())
+          if (outcome) this.#judgedSequence = sequence;
+      }
       if (change.isFirst) [this.#ids, this.#hasOlder] = [[], change.hasOlder];
       for (const record of change.records) {
         const id = eventIdOf(change.writer, record);
