@@ -1,6 +1,7 @@
 /** Tests a page that passes `user` only at some of its starts, so that its user gets a second store. */
 import type { BrowserContext, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { patientContext } from '../support/patient-context.ts';
 import { sharedChromium } from '../support/shared-chromium.ts';
 import { IMPORTS, INSTALLED, SOURCES, call, startRoomsSite } from '../page/rooms-site.ts';
@@ -84,6 +85,16 @@ describe.each(IMPORTS)('odradek/%s', (entry) => {
     }
   });
 
+  it('sends what a closed tab has left in the second store, from a tab that was open all the time', async () => {
+    const room = `${entry}-open`;
+    await using context = await patientContext(browser);
+    const tab = await open(context, 'ann', room);
+    await writeInSecondStore(context, room, `app.publish('left')`);
+    site.setOnline(true);
+    await tab.evaluate('app.opened.resume(), app.opened.flush()');
+    expect(await site.stored(room)).toBe('left');
+  });
+
   it('leaves the second store alone while another user is here', async () => {
     const room = `${entry}-other`;
     await using context = await patientContext(browser);
@@ -101,3 +112,83 @@ describe.each(IMPORTS)('odradek/%s', (entry) => {
     expect(await site.stored(room)).toBe('of bob,of ann');
   });
 });
+
+const urlWith = (claims: object): string =>
+  `/bus?token=e30.${Buffer.from(JSON.stringify(claims)).toString('base64url')}.secret`;
+
+async function openWith(
+  context: BrowserContext,
+  entry: string,
+  user: string | undefined,
+  room: string,
+  options: object,
+) {
+  const tab = await site.visit(context, entry);
+  await tab.evaluate(`app.open(${JSON.stringify(user)}, '${room}', ${JSON.stringify(options)})`);
+  return tab;
+}
+
+it("does not take a guest's writes for those of a user whose token has no subject", async () => {
+  await using context = await patientContext(browser);
+  const urlOf = (uid: string) => ({ url: urlWith({ iss: 'login', uid }) });
+  await (await openWith(context, 'app', 'ann', 'no-subject', urlOf('ann'))).close();
+  site.setOnline(false);
+  const guest = await openWith(context, 'app', undefined, 'no-subject', urlOf('ann'));
+  await call(guest, 'publish', 'of ann');
+  await guest.close();
+  site.login.id = 'bob';
+  site.setOnline(true);
+  await (
+    await openWith(context, 'app', 'bob', 'no-subject', urlOf('bob'))
+  ).evaluate('app.opened.flush()');
+  expect(await site.stored('no-subject')).toBe('');
+});
+
+it('opens a second store that needs an answer of the server once that is reached', async () => {
+  await using context = await patientContext(browser);
+  const own = { url: urlWith({ sub: 'ann', aud: 'own' }) };
+  await (await openWith(context, 'app', 'ann', 'answer', own)).close();
+  const guest = await openWith(context, 'app', undefined, 'answer', {
+    url: urlWith({ sub: 'ann', aud: 'other' }),
+  });
+  await statusOf(guest).toMatchObject({ connection: 'online' });
+  site.setOnline(false);
+  await statusOf(guest).toMatchObject({ connection: 'offline' });
+  await call(guest, 'publish', 'left');
+  await guest.close();
+  const tab = await openWith(context, 'app', 'ann', 'answer', own);
+  expect(await call(tab, 'signOut')).toEqual({ name: 'UnsentRecords', count: 1 });
+  site.setOnline(true);
+  await tab.evaluate('app.opened.resume()');
+  await expect.poll(() => site.stored('answer')).toBe('left');
+});
+
+it.each(['ann', undefined])(
+  'counts and sends the records for `upstream` of a bus with the user %s',
+  async (user) => {
+    await using context = await patientContext(browser);
+    await using cluster = await startBroker({ port: 0, httpPort: 0 });
+    const room = `upstream-${user}`;
+    await (await openWith(context, 'bus', 'ann', room, {})).close();
+    // The site's server refuses this path.
+    const first = await openWith(context, 'bus', user, room, {
+      upstream: site.files.origin.replace('http', 'ws') + '/nothing',
+    });
+    await statusOf(first).toMatchObject({ connection: 'online' });
+    await first.evaluate(`app.opened.publish('orders', { value: 1 }).then(() => {})`);
+    await first.close();
+
+    const roomsOnly = await openWith(context, 'bus', 'ann', room, {});
+    expect(await call(roomsOnly, 'signOut')).toEqual({ name: 'UnsentRecords', count: 1 });
+    await roomsOnly.close();
+    const tab = await openWith(context, 'bus', 'ann', room, {
+      upstream: `${cluster.url!.replace('http', 'ws')}/kafka`,
+    });
+    await tab.evaluate('app.opened.flush()');
+    await using reader = await cluster.connect();
+    const records = reader.consume('orders', { from: 'earliest' })[Symbol.asyncIterator]();
+    expect((await records.next()).value).toMatchObject({ value: 1 });
+    await records.return?.();
+    expect(await call(tab, 'signOut')).toEqual({ isErased: true });
+  },
+);

@@ -25,11 +25,10 @@ export const canTakeOverOpfs = (): boolean => {
 };
 
 /**
- * Whether there is a volume of this name. The result is false if the browser does not allow the page to use the origin
+ * Whether there is a volume of this name. A page can ask this, too. The result is false if the browser does not allow the page to use the origin
  * private file system, as in a private window of Firefox or Safari.
  */
 export async function hasOpfsVolume(name: string): Promise<boolean> {
-  if (!hasOpfs()) return false;
   let root: Directory;
   try {
     root = (await navigator.storage.getDirectory()) as unknown as Directory;

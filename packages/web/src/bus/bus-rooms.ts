@@ -4,7 +4,7 @@ import type { PageRooms } from '../rooms/page-rooms.ts';
 import type { UplinkSnapshot } from './uplink.ts';
 
 export { PageRooms } from '../rooms/page-rooms.ts';
-export { storeReaderOf } from '../rooms/unopened-store.ts';
+export { countRoomsOf, storeReaderOf } from '../rooms/unopened-store.ts';
 export { earlyCalls } from './stand-in.ts';
 
 const TOPICS_MAX = 100;

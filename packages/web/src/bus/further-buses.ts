@@ -4,14 +4,11 @@ import { hasIndexedDbVolume } from '@odradek/storage/find-indexeddb';
 import { hasOpfsVolume } from '@odradek/storage/find-opfs';
 import { toConsole } from '../listeners.ts';
 import type { StoreReader } from '../users/further-stores.ts';
-import { hasNotes, roomDatabaseOf } from '../users/page-storage.ts';
+import { roomDatabaseOf } from '../users/page-storage.ts';
 import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent } from '../users/data-part.ts';
 import { loaded } from './loaded.ts';
 import type { OpenBusOptions } from './options.ts';
-
-const readerOfRooms = async (url?: string): Promise<StoreReader> =>
-  (await loaded('rooms', import('./bus-rooms.ts'))).storeReaderOf(url);
 
 export const hasBroker = async (storageName: string): Promise<boolean> =>
   (await hasOpfsVolume(storageName)) || hasIndexedDbVolume(`odradek/${storageName}`);
@@ -19,27 +16,35 @@ export const hasBroker = async (storageName: string): Promise<boolean> =>
 /** It loads the code of rooms only if the store has any. */
 export const countRoomsOf = async (storageName: string): Promise<Unsent[]> =>
   (await hasDatabase(roomDatabaseOf(storageName)))
-    ? (await readerOfRooms()).count(storageName)
+    ? (await loaded('rooms', import('./bus-rooms.ts'))).countRoomsOf(storageName)
     : [];
 
-export const readerOf = ({ rooms, upstream }: OpenBusOptions): StoreReader => ({
-  count: countRoomsOf,
-  // Only a running broker can count its outbox.
-  mayHaveMore: async (storageName) =>
-    hasNotes(storageName) || (upstream !== undefined && hasBroker(storageName)),
-  isOfToken: async (storageName) => !!rooms && (await readerOfRooms(rooms)).isOfToken(storageName),
-});
+/** @param ofRooms - undefined if the bus has no rooms */
+export function readerOf({ upstream }: OpenBusOptions, ofRooms?: StoreReader): StoreReader {
+  // Only a running broker can count its outbox. To find work, each one is started once.
+  const started = new Set<string>();
+  return {
+    async hasWork(storageName) {
+      const isNew = upstream !== undefined && !started.has(storageName);
+      started.add(storageName);
+      return (isNew && (await hasBroker(storageName))) || !!(await ofRooms?.hasWork(storageName));
+    },
+    count: async (storageName) =>
+      (await hasBroker(storageName)) ? undefined : (ofRooms?.count ?? countRoomsOf)(storageName),
+    isOfToken: async (storageName) => !!(await ofRooms?.isOfToken(storageName)),
+  };
+}
 
-/** The app cannot reach the `outbox` of a further store's bus, so it gets the refused records as the cause of an error. */
+/** The app cannot reach the `outbox` of a further store's bus, so it gets that as the cause of an error. */
 export async function reportRefused(
   outbox: Outbox,
   { onError = toConsole }: OpenBusOptions,
 ): Promise<void> {
   // The calls fail if the bus is closed. The next start then finds the records.
-  const cause = await outbox
+  const { length } = await outbox
     .flush()
     .then(() => outbox.refused())
     .catch(() => []);
-  const message = `the server has refused ${cause.length} records of a page that was opened without \`user\``;
-  if (cause.length > 0) onError(new Error(message, { cause }));
+  const message = `the server has refused ${length} records of a page that was opened without \`user\`: resend or discard them with the outbox in \`cause\``;
+  if (length > 0) onError(new Error(message, { cause: outbox }));
 }

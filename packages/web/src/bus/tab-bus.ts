@@ -19,7 +19,7 @@ import { pause } from '../timing.ts';
 import type { SignOutOptions, SignedOut } from '../users/sign-out.ts';
 import { openAsUser } from '../users/user-data.ts';
 import type { UserData } from '../users/user-data.ts';
-import type { Unsent } from '../users/data-part.ts';
+import { withFurther, type Unsent } from '../users/data-part.ts';
 import type * as BusRooms from './bus-rooms.ts';
 import { countRoomsOf, hasBroker, readerOf, reportRefused } from './further-buses.ts';
 import { LateBus } from './late-bus.ts';
@@ -47,7 +47,10 @@ export class TabBus extends LateBus {
   /** The name under which this user's data is stored. For the first user of a browser it is `name`. */
   readonly storageName: string;
   readonly #status = new Composed(() => {
-    const [rooms, topics] = [this.#rooms?.getSnapshot(), this.broker?.uplink?.getSnapshot()];
+    const rooms = this.#rooms?.getSnapshot();
+    const ofOwn = this.broker?.uplink?.getSnapshot();
+    const ofFurther = [...this.#further].flatMap((it) => it.broker?.uplink?.getSnapshot() ?? []);
+    const topics = ofOwn && ofFurther.reduce(withFurther, ofOwn);
     const outbox = rooms ? this.#ofRooms!.outboxWith(rooms, topics) : topics;
     const own = { ...this.status.getSnapshot(), storage: this.#storage, rooms, outbox };
     return tabSnapshotOf(own, this.#data, this.broker?.report);
@@ -63,6 +66,8 @@ export class TabBus extends LateBus {
   /** The names and patterns that were passed to `mirror`. */
   readonly #added = new Set<string>();
   readonly #checks = setInterval(() => void this.#check(), CHECK_MS);
+  /** The buses of the user's further stores. */
+  readonly #further = new Set<TabBus>();
   #rooms: PageRooms | undefined;
   #preload: IdlePreload | undefined;
   #storage: StorageReport = { usageBytes: undefined, quotaBytes: undefined, isPersisted: false };
@@ -74,8 +79,9 @@ export class TabBus extends LateBus {
     isLate: boolean,
     ofRooms?: typeof BusRooms,
   ): Promise<TabBus> {
-    return openAsUser<TabBus>(options, isLate, readerOf(options), async (data, main) => {
-      const bus = new TabBus(options, data, ofRooms);
+    const reader = readerOf(options, ofRooms?.storeReaderOf(options.rooms));
+    return openAsUser<TabBus>(options, isLate, reader, async (data, main) => {
+      const bus = new TabBus(main ? { ...options, mirror: undefined } : options, data, ofRooms);
       try {
         const client = isLate ? undefined : bus.open();
         bus.#rooms = await ofRooms?.PageRooms.open(
@@ -89,7 +95,7 @@ export class TabBus extends LateBus {
         throw error;
       }
       bus.#begin(isLate);
-      if (main && bus.outbox) void reportRefused(bus.outbox, options);
+      if (main) main.#include(bus, options);
       return bus;
     });
   }
@@ -186,8 +192,11 @@ export class TabBus extends LateBus {
   flush(options?: WaitOptions): Promise<void> {
     const rejected = rejectBadOptions('flush', options, WAIT_OPTIONS);
     if (rejected !== undefined) return rejected;
-    if (this.#rooms === undefined) return this.#uplinked().outbox.flush(options);
-    return Promise.all([this.#rooms.flush(options), this.outbox?.flush(options)]).then(() => {});
+    // The rooms also wait for the further stores.
+    const flushing = this.#rooms
+      ? [this.#rooms.flush(options), this.outbox?.flush(options)]
+      : [this.#uplinked().outbox.flush(options), this.#data.further?.flush(options)];
+    return Promise.all(flushing).then(() => {});
   }
 
   /**
@@ -200,7 +209,8 @@ export class TabBus extends LateBus {
     if (this.#leaving !== undefined) return;
     // An application calls this after a login, which may be that of another user.
     if (this.#rooms === undefined) this.#data.guard.check();
-    uplink?.sender.resume({ acceptCluster: options?.acceptCluster });
+    for (const each of [uplink, ...Array.from(this.#further, (it) => it.broker?.uplink)])
+      each?.sender.resume({ acceptCluster: options?.acceptCluster });
     this.#rooms?.resume();
   }
 
@@ -310,6 +320,17 @@ export class TabBus extends LateBus {
     this.#preload?.close();
     clearInterval(this.#checks);
     return (this.#leaving ??= Promise.resolve(this.#rooms?.stop()));
+  }
+
+  #include(further: TabBus, options: OpenBusOptions): void {
+    this.#further.add(further);
+    further.subscribe(this.#status.changed);
+    further.#data.guard.closed.addEventListener('abort', () => {
+      this.#further.delete(further);
+      this.#status.changed();
+    });
+    this.#status.changed();
+    if (further.outbox) void reportRefused(further.outbox, options);
   }
 
   #begin(isLate: boolean): void {

@@ -1,12 +1,12 @@
 /** `openRooms` with the option `storage`. That option brings this code along, so other pages do not load it. */
 import { AuthenticationFailed } from '@odradek/client/client-errors';
 import type { Dial } from '@odradek/ports';
-import { countUnsent, countUnsentFiles, hasClaimsOf } from '@odradek/rooms/client';
+import { countUnsent, countUnsentFiles, hasClaimsOf, hasToken } from '@odradek/rooms/client';
 import type { ClosableStorage, RoomStorage, StorageAdapter } from '@odradek/rooms/client';
 import { AdapterFiles } from '../files/adapter-files.ts';
 import { toConsole } from '../listeners.ts';
 import type { Unsent } from '../users/data-part.ts';
-import type { StoreReader } from '../users/further-stores.ts';
+import { isAny, type StoreReader } from '../users/further-stores.ts';
 import { openStore } from '../users/open-store.ts';
 import { UserData } from '../users/user-data.ts';
 import { UserGuard } from '../users/user-guard.ts';
@@ -87,15 +87,17 @@ function readerOf(adapter: StorageAdapter, address: string): StoreReader {
     const storage = await adapter.open(name);
     return read(storage).finally(() => storage.close());
   }
+  const count = (storageName: string): Promise<Unsent[]> =>
+    readIn(storageName, async (storage) => {
+      const files = new AdapterFiles(adapter, storageName, storage);
+      const ofFiles = await countFiles(files).finally(() => files.close());
+      return [await countUnsent(storage), ...ofFiles];
+    });
   return {
-    count: (storageName) =>
-      readIn(storageName, async (storage) => {
-        const files = new AdapterFiles(adapter, storageName, storage);
-        const ofFiles = await countFiles(files).finally(() => files.close());
-        return [await countUnsent(storage), ...ofFiles];
-      }),
-    mayHaveMore: async () => false,
-    isOfToken: (storageName) => readIn(storageName, (storage) => hasClaimsOf(storage, address)),
+    count,
+    hasWork: (storageName) => count(storageName).then(isAny),
+    isOfToken: async (storageName) =>
+      hasToken(address) && readIn(storageName, (storage) => hasClaimsOf(storage, address)),
   };
 }
 
@@ -130,14 +132,7 @@ class DeviceRooms extends PageRooms {
       const data = new UserData(guard);
       const rooms = await open(data);
       rooms.#releases.push(release);
-      data.openFurther({
-        ...readerOf(adapter, host.address),
-        report,
-        async open(store) {
-          const further = new UserData(new UserGuard(who, store));
-          return { client: await open(further, rooms), data: further };
-        },
-      });
+      data.openFurther(readerOf(adapter, host.address), report, (it) => open(it, rooms));
       return rooms;
     } catch (error) {
       await release().catch(() => {});

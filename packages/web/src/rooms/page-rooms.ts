@@ -21,7 +21,7 @@ import { watchPageCache } from '../tabs/page-cache.ts';
 import { within } from '../timing.ts';
 import { fileDatabaseOf, hasNotes, roomDatabaseOf, storageOfPage } from '../users/page-storage.ts';
 import type { UserData } from '../users/user-data.ts';
-import type { Unsent } from '../users/data-part.ts';
+import { withFurther, type Unsent } from '../users/data-part.ts';
 import type { UserGuard } from '../users/user-guard.ts';
 import { watchIdleUploads } from './idle-uploads.ts';
 import { LastWrites } from './last-writes.ts';
@@ -160,6 +160,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       ? (register.failure ?? (await (openClients.onCheck?.(check, storageName) ?? check())))
       : 'tabs can share a storage only over https or on localhost';
     if (lack !== undefined) database.close();
+    if (lack !== undefined && main) throw lack;
     const rooms = new PageRooms(
       options,
       data,
@@ -215,6 +216,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       },
     });
     this.#confirmOnceOnline(claim);
+    this.#lookFurtherOnceOnline();
     this.#observe = observerOf(options.debug, this.front);
     this.front.subscribe(this.#status.changed);
     data.subscribe(this.#status.changed);
@@ -239,6 +241,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   readonly resume = (): void => {
     if (this.#closing === undefined) this.#data.guard.check();
     for (const front of [this.front, ...this.#further]) front.resume();
+    void this.#data.further?.look();
   };
 
   readonly close = (): Promise<void> => this.stop().finally(() => this.#data.guard.close());
@@ -339,6 +342,16 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     });
   }
 
+  /** Another tab may have left writes in a further store, or that store may have needed a server's answer. */
+  #lookFurtherOnceOnline(): void {
+    let wasOnline = false;
+    this.front.subscribe(() => {
+      const isOnline = this.front.getSnapshot().connection === 'online';
+      if (isOnline && !wasOnline) void this.#data.further?.look();
+      wasOnline = isOnline;
+    });
+  }
+
   /** Closes the rooms if the storage that they have borrowed is that of another app. */
   async #giveBack(error: unknown): Promise<void> {
     if (this.#closing !== undefined) return;
@@ -386,16 +399,11 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   }
 
   #compose(): PageSnapshot {
-    const snapshot = this.front.getSnapshot();
+    const further = Array.from(this.#further, (front) => front.getSnapshot());
+    const snapshot = further.reduce(withFurther, this.front.getSnapshot());
     const storageProblem = this.storageProblem ?? snapshot.storageProblem;
-    const all = [snapshot, ...Array.from(this.#further, (front) => front.getSnapshot())];
-    const sum = (field: 'pending' | 'pendingBytes' | 'refused'): number =>
-      all.reduce((total, each) => total + each[field], 0);
     return {
       ...snapshot,
-      pending: sum('pending'),
-      pendingBytes: sum('pendingBytes'),
-      refused: sum('refused'),
       storageProblem,
       isDurable: !(this.#storage instanceof MemoryStorage),
       closed: this.#data.guard.lockout?.reason,

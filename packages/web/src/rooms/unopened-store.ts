@@ -1,7 +1,7 @@
 /** Reads the databases of a store whose rooms this tab does not use. */
-import { countUnsent, countUnsentFiles, hasClaimsOf } from '@odradek/rooms/client';
+import { countUnsent, countUnsentFiles, hasClaimsOf, hasToken } from '@odradek/rooms/client';
 import type { RoomStorage } from '@odradek/rooms/client';
-import type { StoreReader } from '../users/further-stores.ts';
+import { isAny, type StoreReader } from '../users/further-stores.ts';
 import { fileDatabaseOf, hasNotes, roomDatabaseOf } from '../users/page-storage.ts';
 import { hasDatabase } from '../users/register-database.ts';
 import type { Unsent } from '../users/data-part.ts';
@@ -24,13 +24,16 @@ export const countWritesOf = async (storageName: string): Promise<Unsent[]> =>
 export const countFilesOf = async (storageName: string): Promise<Unsent[]> =>
   [(await readIn(fileDatabaseOf(storageName), countUnsentFiles)) ?? []].flat();
 
+export const countRoomsOf = async (storageName: string): Promise<Unsent[]> => [
+  ...(await countWritesOf(storageName)),
+  ...(await countFilesOf(storageName)),
+];
+
 /** @param url - the address of the page's room server */
 export const storeReaderOf = (url = ''): StoreReader => ({
-  count: async (storageName) => [
-    ...(await countWritesOf(storageName)),
-    ...(await countFilesOf(storageName)),
-  ],
-  mayHaveMore: async (storageName) => hasNotes(storageName),
+  hasWork: async (storageName) => hasNotes(storageName) || isAny(await countRoomsOf(storageName)),
+  count: async (storageName) => (hasNotes(storageName) ? undefined : countRoomsOf(storageName)),
   isOfToken: async (storageName) =>
+    hasToken(url) &&
     !!(await readIn(roomDatabaseOf(storageName), (storage) => hasClaimsOf(storage, url))),
 });

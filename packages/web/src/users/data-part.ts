@@ -12,3 +12,24 @@ export interface DataPart {
   /** Reads and writes nothing from now on. Resolves when the storage is closed. May be called again. */
   stop(): Promise<unknown>;
 }
+
+interface Backlog extends Unsent {
+  readonly pendingBytes: number;
+  readonly oldestTimestampMs?: number | undefined;
+  readonly stalled?: string | undefined;
+  readonly unauthenticated?: string | undefined;
+}
+
+/** Adds the outbox of a further store to the status of the tab's own. */
+export function withFurther<Status extends Backlog>(own: Status, further: Status): Status {
+  const times = [own, further].flatMap((it) => it.oldestTimestampMs ?? []);
+  return {
+    ...own,
+    pending: own.pending + further.pending,
+    pendingBytes: own.pendingBytes + further.pendingBytes,
+    refused: own.refused + further.refused,
+    oldestTimestampMs: times.length > 0 ? Math.min(...times) : undefined,
+    stalled: own.stalled ?? further.stalled,
+    unauthenticated: own.unauthenticated ?? further.unauthenticated,
+  };
+}

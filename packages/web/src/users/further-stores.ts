@@ -4,9 +4,9 @@
  * *further stores*. This module opens those that have unsent records, so that these are sent.
  */
 import type { WaitOptions } from '@odradek/client';
+import { abortable } from '@odradek/client/retry';
 import type { DataPart, Unsent } from './data-part.ts';
 import type { OpenedStore } from './open-store.ts';
-import type { Store } from './register.ts';
 import type { UserGuard } from './user-guard.ts';
 
 /** The rooms or the bus of one store. */
@@ -17,68 +17,79 @@ export interface StoreClient {
 
 /** Looks into a store for which this tab has no client. */
 export interface StoreReader {
-  /** Counts the writes and the files of rooms. */
-  count(storageName: string): Promise<Unsent[]>;
-  /** Whether the store may have unsent records that `count` does not see. */
-  mayHaveMore(storageName: string): Promise<boolean>;
-  /** Whether a store without a user was written with a token like this page's. */
+  /** Whether the store may have something that this page can send. */
+  hasWork(storageName: string): Promise<boolean>;
+  /** Undefined if only a client can count the unsent records. */
+  count(storageName: string): Promise<Unsent[] | undefined>;
+  /** Whether a store without a user was written with a token of this page's user. */
   isOfToken(storageName: string): Promise<boolean>;
 }
 
-export interface FurtherHost extends StoreReader {
+type FurtherClient = StoreClient & Pick<DataPart, 'unsent'>;
+
+interface FurtherHost extends StoreReader {
   open(store: OpenedStore): Promise<FurtherClient>;
   report(error: unknown): void;
 }
 
-export interface FurtherClient {
-  readonly client: StoreClient;
-  readonly data: Pick<DataPart, 'unsent'>;
-}
-
-const isAny = (counts: readonly Unsent[]): boolean =>
+export const isAny = (counts: readonly Unsent[]): boolean =>
   counts.some(({ pending, refused }) => pending + refused > 0);
 
 export class FurtherStores implements DataPart {
   readonly #guard: UserGuard;
   readonly #host: FurtherHost;
   readonly #clients = new Map<string, FurtherClient>();
+  /** The stores whose failure has been reported. */
+  readonly #failed = new Set<string>();
   /** One change of the clients runs at a time. */
   #last: Promise<unknown> = Promise.resolve();
-  #isStopped = false;
+  /** The look that waits for its turn. */
+  #nextLook: Promise<void> | undefined;
+  #isStopped: boolean;
 
   constructor(guard: UserGuard, host: FurtherHost) {
     this.#guard = guard;
     this.#host = host;
-    const look = (): void =>
-      void this.#look().catch((error) => this.#isStopped || host.report(error));
-    guard.subscribe(look);
-    guard.closed.addEventListener('abort', () => void this.stop());
     this.#isStopped = guard.closed.aborted;
-    look();
+    guard.subscribe(this.look);
+    guard.closed.addEventListener('abort', () => void this.stop());
+    void this.look();
   }
 
+  /** Opens the stores that have work, and closes those that have none left. It never rejects. */
+  readonly look = (): Promise<void> =>
+    (this.#nextLook ??= this.#inTurn(async () => {
+      this.#nextLook = undefined;
+      for (const further of this.#guard.furtherStores) {
+        const { storageName } = further.store;
+        await this.#lookAt(further).catch((error: unknown) => {
+          if (!this.#isStopped && !this.#failed.has(storageName)) this.#host.report(error);
+          this.#failed.add(storageName);
+        });
+      }
+    }));
+
   async flush(options?: WaitOptions): Promise<void> {
-    await this.#last;
-    const flushing = [...this.#clients].map(([storageName, { client }]) =>
+    if (this.#guard.furtherStores.length === 0) return;
+    await abortable(this.look(), options?.signal);
+    const flushing = Array.from(this.#clients, ([storageName, client]) =>
       client.flush(options).catch((error: unknown) => {
         // Otherwise the client was closed because it has sent everything.
-        if (this.#isStopped || this.#clients.has(storageName)) throw error;
+        if (this.#isStopped || this.#clients.get(storageName) === client) throw error;
       }),
     );
     await Promise.all(flushing);
   }
 
-  async unsent(): Promise<Unsent[]> {
-    const stores = await this.#look();
-    const counts = await this.#inTurn(() =>
-      Promise.all(
-        stores.map(
-          ({ storageName }) =>
-            this.#clients.get(storageName)?.data.unsent() ?? this.#host.count(storageName),
-        ),
-      ),
-    );
-    return counts.flat();
+  /** Counts in the stores that a sign-out would delete. */
+  unsent(): Promise<Unsent[]> {
+    return this.#inTurn(async () => {
+      await this.#guard.readRegister();
+      const counts: Unsent[] = [];
+      for (const further of this.#guard.furtherStores)
+        if (further.store.user) counts.push(...(await this.#count(further)));
+      return counts;
+    });
   }
 
   stop(): Promise<unknown> {
@@ -92,44 +103,37 @@ export class FurtherStores implements DataPart {
     return result;
   }
 
-  /** Opens the stores that need it. Resolves with all that a sign-out would delete. */
-  #look(): Promise<Store[]> {
-    return this.#inTurn(async () => {
-      const { user, lockout, options, storageName: own } = this.#guard;
-      if (user === undefined || lockout) return [];
-      const [{ stores, turn }] = await options.register.decide((it) => [it, undefined]);
-      const others = stores.filter((it) => it.storageName !== own && (it.user ?? user) === user);
-      for (const store of others)
-        if ((await this.#needsClient(store)) && !this.#isStopped)
-          await this.#open({ store, turn, isProven: false });
-      return others.filter((it) => it.user);
-    });
-  }
-
-  async #needsClient({ storageName, user }: Store): Promise<boolean> {
-    const host = this.#host;
-    if (this.#clients.has(storageName) || !(user ?? (await host.isOfToken(storageName))))
-      return false;
-    return isAny(await host.count(storageName)) || host.mayHaveMore(storageName);
-  }
-
-  async #open(opened: OpenedStore): Promise<void> {
-    const { storageName } = opened.store;
-    const further = await this.#host.open(opened);
-    this.#clients.set(storageName, further);
-    const closeIfEmpty = async (): Promise<void> => {
-      if (!isAny(await further.data.unsent())) await this.#close(storageName);
-    };
+  async #lookAt(further: OpenedStore): Promise<void> {
+    const { storageName, user } = further.store;
+    if (this.#clients.has(storageName)) return this.#closeIfEmpty(storageName);
+    if (this.#isStopped || !(user ?? (await this.#host.isOfToken(storageName)))) return;
+    if (!(await this.#host.hasWork(storageName))) return;
+    const client = await this.#host.open(further);
+    this.#clients.set(storageName, client);
     // After a failure the client stays open, and reports what is wrong with it.
-    further.client
+    client
       .flush()
-      .then(() => this.#inTurn(closeIfEmpty))
+      .then(() => this.#inTurn(() => this.#closeIfEmpty(storageName)))
       .catch(() => {});
   }
 
+  async #count(further: OpenedStore): Promise<Unsent[]> {
+    const { storageName } = further.store;
+    const counts = await (this.#clients.get(storageName)?.unsent() ??
+      this.#host.count(storageName));
+    if (counts) return counts;
+    const client = await this.#host.open(further);
+    return client.unsent().finally(() => client.close());
+  }
+
+  async #closeIfEmpty(storageName: string): Promise<void> {
+    const counts = await this.#clients.get(storageName)?.unsent();
+    if (counts && !isAny(counts)) await this.#close(storageName);
+  }
+
   async #close(storageName: string): Promise<void> {
-    const further = this.#clients.get(storageName);
+    const client = this.#clients.get(storageName)!;
     this.#clients.delete(storageName);
-    await further?.client.close().catch(this.#host.report);
+    await client.close().catch(this.#host.report);
   }
 }

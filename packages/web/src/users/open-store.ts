@@ -6,7 +6,7 @@ import { within } from '../timing.ts';
 import { hasDatabase } from './register-database.ts';
 import type { BusRegister } from './register-database.ts';
 import { chooseStore, hasUsers } from './register.ts';
-import type { Decision, Store } from './register.ts';
+import type { Decision, Register, Store } from './register.ts';
 
 /** The options of `openBus` that tell who the user is. */
 export interface UserOptions {
@@ -22,6 +22,8 @@ export interface OpenedStore {
   readonly store: Store;
   /** The register's `turn` when the store was chosen. */
   readonly turn: number;
+  /** The register in which the store was chosen. */
+  readonly register?: Register;
   /** Whether the store was chosen for the user of a token. */
   readonly isProven: boolean;
 }
@@ -45,10 +47,10 @@ export async function openStore(options: UserOptions): Promise<OpenedStore> {
   const visitor = { isNamed: named !== undefined, hasCredentials: credentials !== undefined };
   const unusedName = unusedNameOf(name);
   const choose = async (user: string | undefined): Promise<OpenedStore | undefined> => {
-    const [{ turn }, store] = await kept.decide((register) =>
-      chooseStore(register, { ...visitor, user }, unusedName),
+    const [register, store] = await kept.decide((before) =>
+      chooseStore(before, { ...visitor, user }, unusedName),
     );
-    return store && { store, turn, isProven: user !== named };
+    return store && { store, register, turn: register.turn, isProven: user !== named };
   };
   if (named !== undefined) {
     const choice = lastChoice.then(() => choose(named));

@@ -6,7 +6,7 @@ import { askToKeep } from '../origin-storage.ts';
 import type { DataPart, Unsent } from './data-part.ts';
 import { eraseStore, finishSignOuts } from './erase.ts';
 import { FurtherStores } from './further-stores.ts';
-import type { FurtherHost, StoreClient, StoreReader } from './further-stores.ts';
+import type { StoreClient, StoreReader } from './further-stores.ts';
 import { openStore } from './open-store.ts';
 import type { UserOptions } from './open-store.ts';
 import { BusRegister, hasDatabase } from './register-database.ts';
@@ -46,18 +46,7 @@ export async function openAsUser<Opened extends StoreClient>(
     const { lockout } = data.guard;
     if (lockout === undefined) {
       if (options.persist === true) void askToKeep();
-      data.openFurther({
-        ...reader,
-        report: options.onError ?? toConsole,
-        async open(store) {
-          const further = new UserData(new UserGuard(who, store));
-          const client = await open(further, opened!).catch((error: unknown) => {
-            further.guard.close();
-            throw error;
-          });
-          return { client, data: further };
-        },
-      });
+      data.openFurther(reader, options.onError, (further) => open(further, opened!));
       return opened!;
     }
     await opened?.close();
@@ -87,8 +76,27 @@ export class UserData {
     });
   }
 
-  openFurther(host: FurtherHost): void {
-    this.further = new FurtherStores(this.guard, host);
+  openFurther(
+    reader: StoreReader,
+    report: ((error: unknown) => void) | undefined,
+    open: (further: UserData) => Promise<StoreClient>,
+  ): void {
+    this.further = new FurtherStores(this.guard, {
+      ...reader,
+      report: report ?? toConsole,
+      open: async (store) => {
+        const data = new UserData(new UserGuard(this.guard.options, store));
+        const client = await open(data).catch((error: unknown) => {
+          data.guard.close();
+          throw error;
+        });
+        return {
+          flush: async (options) => client.flush(options),
+          close: () => client.close(),
+          unsent: () => data.unsent(),
+        };
+      },
+    });
     this.parts.push(this.further);
   }
 
@@ -137,9 +145,10 @@ export class UserData {
 
   /** Every tab erases, because one that was frozen has kept the data open, or has created its storage again. */
   #erase(): Promise<SignedOut> {
-    const { options, storageName, furtherErased } = this.guard;
+    const { options, storageName, furtherStores } = this.guard;
     const eraseAll = async (): Promise<boolean> => {
-      const erasing = [storageName, ...furtherErased].map((it) => eraseStore(options.name, it));
+      const further = furtherStores.flatMap(({ store }) => (store.user ? store.storageName : []));
+      const erasing = [storageName, ...further].map((it) => eraseStore(options.name, it));
       return !(await Promise.all(erasing)).includes(false);
     };
     return (this.#erasing ??= this.#stop()

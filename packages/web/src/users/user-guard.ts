@@ -33,14 +33,14 @@ const REPLACED: Lockout = { reason: 'otherUser', message: 'another user has sign
 export class UserGuard {
   readonly options: UserOptions;
   readonly #listeners = new Listeners();
-  /** Calls the listener when `user` or `lockout` has changed. */
+  /** Calls the listener when `user`, `lockout` or `furtherStores` has changed. */
   readonly subscribe = this.#listeners.add;
   /** Firefox has no channels for a page whose storage is forbidden. */
   readonly #channel: BroadcastChannel | undefined;
   readonly #closing = new AbortController();
   readonly closed = this.#closing.signal;
-  /** The further stores that this tab's sign-out has taken out of use. */
-  furtherErased: readonly string[] = [];
+  /** The user's other stores (further-stores.ts) and the one without a user, as of the last look at the register. */
+  furtherStores: readonly OpenedStore[] = [];
   #store: Store;
   /** The last `turn` of the register in which this tab's user was known to be here. */
   #turn: number;
@@ -48,14 +48,17 @@ export class UserGuard {
   #isChecking = false;
   #isCheckDue = false;
 
-  constructor(options: UserOptions, { store, turn, isProven }: OpenedStore) {
+  constructor(options: UserOptions, { store, register, turn, isProven }: OpenedStore) {
     this.options = options;
     this.#store = store;
     this.#turn = turn;
+    if (register) this.#noteFurther(register);
     this.#channel = options.register.failure ? undefined : new BroadcastChannel(CHANNEL);
     this.#channel?.addEventListener('message', ({ data }) => {
       const { user } = data as UserMessage;
       if (user === undefined || user !== this.user) this.check();
+      // The user may have got a further store.
+      else this.checkRegister();
     });
     this.closed.onabort = onPageEvents(PAGE_EVENTS, () => this.check());
     if (store.user !== undefined) this.#announce(store.user);
@@ -116,18 +119,20 @@ export class UserGuard {
   /** Notices a sign-out, and lists the store again if the browser's storage was cleared. */
   checkRegister(): void {
     // If the register cannot be read, no token is used. The status shows that as an error of `credentials`.
-    this.#confirm(undefined).catch(() => {});
+    this.readRegister().catch(() => {});
+  }
+
+  readRegister(): Promise<unknown> {
+    return this.#confirm(undefined);
   }
 
   /** From the commit on, no tab opens the store again. */
   async signOut(): Promise<void> {
-    const [after, before] = await this.options.register.decide((register) => {
+    const [, before] = await this.options.register.decide((register) => {
       const listed = register.stores.find((each) => each.storageName === this.storageName);
       return [signOut(register, listed ?? this.#store), register];
     });
-    this.furtherErased = before.stores
-      .filter((each) => !after.stores.includes(each) && each.storageName !== this.storageName)
-      .map((each) => each.storageName);
+    this.#noteFurther(before);
     this.#announce(undefined);
     this.#lockOut(SIGNED_OUT);
   }
@@ -183,8 +188,19 @@ export class UserGuard {
       if (tokenUser !== undefined) this.#announce(tokenUser);
       this.#listeners.call();
     }
+    this.#noteFurther(register);
     if (!kept.failure) await markOwner(verdict);
     return register;
+  }
+
+  #noteFurther({ stores, turn }: Register): void {
+    const { user, storageName, furtherStores: before } = this;
+    const owned = (all: readonly OpenedStore[]): number => all.filter((it) => it.store.user).length;
+    this.furtherStores = stores
+      .filter((it) => user && it.storageName !== storageName && (it.user ?? user) === user)
+      .map((store) => ({ store, turn, isProven: false }));
+    if (this.furtherStores.length > before.length || owned(this.furtherStores) > owned(before))
+      this.#listeners.call();
   }
 
   #lockOut(lockout: Lockout): void {

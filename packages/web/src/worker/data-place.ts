@@ -20,7 +20,7 @@ export interface StorageSupport {
 }
 
 const browserSupport = (): StorageSupport => ({
-  hasFolder: hasOpfsVolume,
+  hasFolder: async (name) => hasOpfs() && hasOpfsVolume(name),
   hasDatabase: hasIndexedDbVolume,
   canTakeOverFolder: hasOpfs() && canTakeOverOpfs(),
 });

@@ -45,7 +45,7 @@ const START_MS = 5_000;
 
 /** Tells each listener about each refused write once. Those of a room come in the order of the writes. */
 export class Refusals {
-  readonly #options: RefusalsOptions;
+  #options: RefusalsOptions;
   readonly #listenings = new Set<Listening>();
   /** Refused before this front knew of them, and not told to anybody yet. */
   readonly #untold = new Set<StoredWrite>();
@@ -85,6 +85,7 @@ export class Refusals {
 
   hear(other: Refusals): () => void {
     this.#others.add(other);
+    other.#options = { ...other.#options, topicOf: this.#options.topicOf };
     for (const { room, listener, id, stops } of this.#listenings)
       stops.set(other, other.listen(room, listener, id));
     return () => {

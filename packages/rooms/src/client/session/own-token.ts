@@ -107,9 +107,9 @@ export async function whyNotForToken(
   return undefined;
 }
 
-/** Whether no server has welcomed the storage, and it was written with a token that has the claims of this address. */
+/** Whether no server has welcomed the storage, and it was written with a token that has the subject and the other claims of this address. */
 export async function hasClaimsOf(storage: RoomStorage, address: string): Promise<boolean> {
-  if (!claimsOf(address)) return false;
+  if (!claimsOf(address)?.some((it) => it.startsWith(`${SUBJECT}=`))) return false;
   const app = await storage.transact('read', readApp);
   return !app.id && !!app.claims && changedClaims(app, address).length === 0;
 }
