@@ -207,6 +207,7 @@ export class MemoryLogs {
     const { clock, random } = this.fakes;
     this.app = app;
     this.cluster = {
+      nodeIds: [1],
       host: { clock, random, crc32c: crc32cJs },
       retry: {},
       topic: async () => ({ partitions: [] }),

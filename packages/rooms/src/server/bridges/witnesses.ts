@@ -1,6 +1,7 @@
 /** Finds out whether a log still has a write of a bridge. A log that was restored from a backup may lack it. */
 import { visitAt } from '../erasure/steps.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { despiteLeaderChange } from '../log/leader-change.ts';
 import type { Witness } from './api.ts';
 import type { Source } from './chunks.ts';
 
@@ -27,7 +28,7 @@ export async function searchLog(
   if (await isInStep(partition, source, witness, Math.min(likelyEnd, end))) return true;
   // The log has become shorter, so it was restored.
   if (end < likelyEnd) return false;
-  const start = await partition.client.offsetAt('start');
+  const start = await despiteLeaderChange(partition, () => partition.client.offsetAt('start'));
   for (let before = end; before > start; before -= RECORDS_PER_STEP) {
     if (partition.hasCaughtUp) return undefined;
     if (await isInStep(partition, source, witness, before)) return true;
@@ -41,7 +42,7 @@ export async function lastPositionIn(
   { writer }: Source,
   afterMs: number,
 ): Promise<number> {
-  let start = await partition.client.offsetAt('start');
+  let start = await despiteLeaderChange(partition, () => partition.client.offsetAt('start'));
   let last = -1;
   for (let before = await partition.endOffset(); before > start; before -= RECORDS_PER_STEP) {
     await visitAt(partition, stepBefore(before), ({ group, offset, timestampMs, writer: by }) => {

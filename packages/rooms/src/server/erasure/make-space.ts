@@ -8,7 +8,9 @@ import { LeaderWatch } from '../log/leader-watch.ts';
 import { markHeader } from '../log/log-record.ts';
 import { PartitionClient } from '../log/partition-client.ts';
 import type { TopicFacts } from '../log/create-topics.ts';
+import { despiteLeaderChange } from '../log/leader-change.ts';
 import type { Services } from '../services.ts';
+import type { Changes } from '../waiting.ts';
 import { WorkBudget } from '../work-budget.ts';
 import { requestErasure } from './files.ts';
 
@@ -19,7 +21,7 @@ export async function makeSpace(partition: FollowedPartition, room: string): Pro
   // Only a store that is being built can still run out of space before it has read the log.
   if (!partition.hasCaughtUp) await partition.sync().catch(() => {});
   if (!partition.lacksSpace) return;
-  await eraseFromLog(client, room);
+  await eraseFromLog(client, changes, room);
   await changes.until(() => !partition.lacksSpace, FREEING_MS_MAX);
 }
 
@@ -29,19 +31,25 @@ export async function makeSpaceForState(
   topics: readonly TopicFacts[],
   room: string,
 ): Promise<void> {
+  const { changes } = logs.state.partition;
   const leaders = new LeaderWatch(cluster);
   const brokers = { leaders, localBroker: undefined, commitBudget: new WorkBudget(clock) };
   for (const { name, partitionCount } of topics)
     for (let partition = 0; partition < partitionCount; partition++) {
       const client = new PartitionClient(brokers, name, partition);
-      await eraseFromLog(client, room).finally(() => client.disconnect());
+      await eraseFromLog(client, changes, room).finally(() => client.disconnect());
     }
-  await logs.state.partition.changes.until(() => !logs.isStateFull, FREEING_MS_MAX);
+  await changes.until(() => !logs.isStateFull, FREEING_MS_MAX);
 }
 
-async function eraseFromLog(client: PartitionClient, room: string): Promise<void> {
+async function eraseFromLog(
+  client: PartitionClient,
+  changes: Changes,
+  room: string,
+): Promise<void> {
   const timestampMs = client.cluster.host.clock.wallTimeMs();
   const headers = [markHeader('deleted')];
-  await client.append([{ key: recordKeyOf(room, ''), value: null, headers, timestampMs }]);
+  const mark = { key: recordKeyOf(room, ''), value: null, headers, timestampMs };
+  await despiteLeaderChange({ client, changes }, () => client.append([mark]));
   await requestErasure(client.cluster, client.topic);
 }

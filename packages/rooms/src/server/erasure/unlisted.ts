@@ -3,6 +3,7 @@
  * because they were missing from the replica that it has read. Only a search of the log finds those.
  */
 import type { FollowedPartition } from '../log/followed-partition.ts';
+import { despiteLeaderChange } from '../log/leader-change.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { readOnward } from '../log/read-onward.ts';
 
@@ -15,7 +16,7 @@ export async function visitUnlisted(
   const prunedTo = await partition.ask(({ history }) => history.prunedTo);
   const to = Math.min(end, Math.max(partition.wholeFrom, prunedTo));
   if (!partition.hasRows || to <= partition.logStart) return;
-  const { partitions } = await partition.client.describe();
+  const { partitions } = await despiteLeaderChange(partition, () => partition.client.describe());
   if (partitions.every(({ replicaNodes }) => replicaNodes.length === 1)) return;
   for (let from = partition.logStart; from < to;) {
     const { records, next } = await readOnward(partition, from);

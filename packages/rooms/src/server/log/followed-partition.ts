@@ -18,6 +18,7 @@ import type { RoomBudgets } from './budgets.ts';
 import type { HighTime } from './high-time.ts';
 import { LandmarkWatch } from './landmark-watch.ts';
 import type { Landmarks } from './landmarks.ts';
+import { despiteLeaderChange } from './leader-change.ts';
 import { LogEnd } from './log-end.ts';
 import { LogFollower, type FollowParts, type FollowerOptions } from './log-follower.ts';
 import { LogRecord } from './log-record.ts';
@@ -260,7 +261,7 @@ export class FollowedPartition {
 
   /** Resolves when the store has everything that was acknowledged before the call, to whichever server. */
   async sync(): Promise<void> {
-    await this.#readUpTo(await this.#end.ask());
+    await this.#readUpTo(await despiteLeaderChange(this, this.#end.ask));
   }
 
   /** The next `sync` does not take the word of a broker that may have been replaced as the leader. That costs a mark. */
@@ -270,7 +271,7 @@ export class FollowedPartition {
 
   /** All that was acknowledged before the call lies below the result. Unlike `sync`, it does not wait for the store. */
   async endOffset(): Promise<number> {
-    const end = await this.#end.ask();
+    const end = await despiteLeaderChange(this, this.#end.ask);
     return this.hasCaughtUp ? Math.max(end, this.nextOffset) : end;
   }
 
@@ -308,7 +309,7 @@ export class FollowedPartition {
     if (offset >= this.nextOffset) await this.sync();
     if (offset < this.nextOffset) return true;
     const number = this.proofCount + 1;
-    const end = await this.#end.prove();
+    const end = await despiteLeaderChange(this, () => this.#end.prove());
     await this.#readUpTo(end);
     this.#proven = { number, end };
     return offset < end;
@@ -387,7 +388,7 @@ export class FollowedPartition {
 
   /** Reads the first of a room's offsets from the log. Some are found by hashes, so the room of each record is checked. */
   async read(room: string, offsets: readonly number[]): ReturnType<RecordReader['read']> {
-    const { records, count } = await this.#reader.read(offsets);
+    const { records, count } = await despiteLeaderChange(this, () => this.#reader.read(offsets));
     return { records: records.filter((record) => record.room === room), count };
   }
 
@@ -398,7 +399,7 @@ export class FollowedPartition {
 
   /** Of any room. */
   readAll(offsets: readonly number[]): Promise<LogRecord[]> {
-    return this.#reader.readAll(offsets);
+    return despiteLeaderChange(this, () => this.#reader.readAll(offsets));
   }
 
   /** Undefined if the log does not have it any more. */

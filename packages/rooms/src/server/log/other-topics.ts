@@ -9,6 +9,7 @@ import type { TopicFacts } from './create-topics.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { storedTopic } from '../../operator/stored-topic.ts';
 import { sharingRuns } from '../waiting.ts';
+import { despiteLeaderChange } from './leader-change.ts';
 
 export class OtherTopics {
   readonly #app: App;
@@ -45,7 +46,9 @@ export class OtherTopics {
   async #search(): Promise<readonly string[]> {
     const names = (await this.#logs.declared()).filter((name) => !this.#app.topics.has(name));
     if (names.length === 0) return [];
-    const { topics } = await this.#cluster.metadata({ topics: names });
+    const { topics } = await despiteLeaderChange(this.#logs.state.partition, () =>
+      this.#cluster.metadata({ topics: names }),
+    );
     const isDeleted = (name: string): boolean =>
       topics.some(
         (it) => it.name === name && it.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,

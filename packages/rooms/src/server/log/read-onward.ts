@@ -1,6 +1,8 @@
 /** Reads a partition in the order of its log, with the marks, the replaced rows and the records of all rooms. */
 import { Fetched } from '@odradek/client/internals';
 import { ErrorCode, batchesIn } from '@odradek/protocol';
+import type { Changes } from '../waiting.ts';
+import { despiteLeaderChange } from './leader-change.ts';
 import { LogRecord, type TopicFormat } from './log-record.ts';
 import type { PartitionClient } from './partition-client.ts';
 
@@ -8,6 +10,7 @@ const READ_BYTES = 256 * 1024;
 
 export interface ReadablePartition extends TopicFormat {
   readonly client: PartitionClient;
+  readonly changes: Changes;
   readonly nextOffset: number;
 }
 
@@ -21,7 +24,11 @@ interface Onward {
 }
 
 /** Returns some records from `from` on, which is below `partition.nextOffset`. The store has them all. */
-export async function readOnward(partition: ReadablePartition, from: number): Promise<Onward> {
+export function readOnward(partition: ReadablePartition, from: number): Promise<Onward> {
+  return despiteLeaderChange(partition, () => readOnce(partition, from));
+}
+
+async function readOnce(partition: ReadablePartition, from: number): Promise<Onward> {
   const { client, nextOffset: end } = partition;
   const data = await client.read(from, READ_BYTES);
   const records: LogRecord[] = [];

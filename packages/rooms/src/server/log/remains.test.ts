@@ -15,7 +15,7 @@ it('says that a record is gone only if it has seen the gap', async () => {
     ...{ logStart: 1, nextOffset: 14, hasRows: true, seals: new TopicSeals('t') },
     changes: { pause: async () => {} },
     client: {
-      cluster: { host: { crc32c: crc32cJs } },
+      cluster: { nodeIds: [1], host: { crc32c: crc32cJs } },
       read: async (from: number) => ({ records: batchAt(present.find((at) => at >= from)!) }),
     },
   };

@@ -1,6 +1,5 @@
 /** Finds out which records compaction has removed, so that the store can drop its pointers to them. */
 import type { Remains } from '../../store/partition-store.ts';
-import type { Changes } from '../waiting.ts';
 import { readOnward, type ReadablePartition } from './read-onward.ts';
 
 /** With more, only the longer ones are kept. */
@@ -8,7 +7,7 @@ const GAPS_MAX = 100_000;
 const PAUSE_MS = 10;
 
 export async function remainsOf(
-  partition: ReadablePartition & { readonly logStart: number; readonly changes: Changes },
+  partition: ReadablePartition & { readonly logStart: number },
 ): Promise<Remains> {
   let gaps: Gaps = [];
   let [count, lengthMin, expected] = [0, 1, partition.logStart];
