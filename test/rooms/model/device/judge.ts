@@ -56,6 +56,8 @@ export interface Viewer {
    * device has found later ones. So only the tab's own renders bind them.
    */
   readonly preloaded: Set<number>;
+  /** As in `Knowledge`, but no render of another list ends a prediction here. */
+  readonly predicted: Map<string, number>;
   /** The rows of its last render. */
   shown: readonly Row[];
   /** Whether the storage keeps what it proves. An evicted answer takes its proofs along. */
@@ -113,13 +115,16 @@ export function judgeList(
         history.find(key, known.seen.of(key), (it) => it?.version === job.version) === undefined;
       if (isPast && !mayBeResent)
         return `${key} goes back to the pending version ${job.version}. Its history is ${history.describe(key)}`;
-      if (job) known.predicted.set(key, job.version);
-      else known.predicted.delete(key);
+      for (const { predicted } of [known, viewer])
+        if (job) predicted.set(key, job.version);
+        else predicted.delete(key);
       continue;
     }
     const predicted = known.predicted.get(key);
     // An own write that a restore has lost stays on top of the restored rows, until the device has sent it again.
-    if (job && job.version === predicted && mayBeResent && !isComplete) continue;
+    const isOwn = job && [predicted, viewer.predicted.get(key)].includes(job.version);
+    if (isOwn && mayBeResent && !isComplete) continue;
+    viewer.predicted.delete(key);
     const accepted = predicted && history.find(key, 0, (it) => it?.version === predicted);
     known.predicted.delete(key);
     // The prediction of a change also ends when the tab hears of an earlier deletion of its row. It knows of no acceptance then.

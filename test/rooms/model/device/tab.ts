@@ -237,6 +237,7 @@ export class Tab {
     const viewer = {
       question,
       floors: this.#floorsOf(kind + JSON.stringify(question)),
+      predicted: new Map<string, number>(),
       shown: [],
       preloaded: this.#preloaded,
       isStored: !site.mayEvict,
