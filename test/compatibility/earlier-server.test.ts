@@ -15,6 +15,7 @@ import {
 import { expect, it } from 'vitest';
 import { askForUser } from '../../packages/rooms/src/client/session/ask-server.ts';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
+import { hideFields } from '../../packages/simulator/src/testing/client-page.ts';
 import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
 
@@ -99,6 +100,40 @@ it('takes a lost call whose proof names the keys of its events', async () => {
   await world.wait(5000);
   const values = (await world.result(earlier.room('firm').read(comments))).map((it) => it.value);
   expect([values, page.errors]).toEqual([['hello'], []]);
+});
+
+it.each([
+  ['the note', false],
+  ['the proof', true],
+])('tolerates %s of a repeated call', async (_, isLostAgain) => {
+  const world = await startBoard(appOf(defineApp), { sharesPartitions: false });
+  const node = world.servers[0]!;
+  await world.result(node.server!.room('firm').publish(book, { key: 'a', value: 1 }));
+  const restore = await backUp(world);
+  const page = new ClientPage(world, 'ann');
+  const room = page.front().room('firm');
+  await page.lead();
+  const visit = async (): Promise<void> => {
+    page.setOffline(false);
+    await world.wait(5000);
+    page.setOffline(true);
+  };
+  page.setOffline(true);
+  page.onConnection = (connection) => hideFields(connection, ['sequence']);
+  await world.result(room.mutate(say));
+  await visit();
+  page.onConnection = () => {};
+  await restore();
+  await visit();
+
+  if (isLostAgain) await restore();
+  await world.result(node.stop());
+  const earlier = await startEarlier(world);
+  await visit();
+  const values = (await world.result(earlier.room('firm').read(comments))).map((it) => it.value);
+  expect([values, page.errors]).toEqual([['hello'], []]);
+  expect(JSON.stringify(page.sent).includes('*=0')).toBe(isLostAgain);
+  expect(await world.result(earlier.eraseAuthor('bob'))).toMatchObject({ isErased: true });
 });
 
 it('refuses a query that is too long for it, and the page stays connected', async () => {

@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
-import { appOf } from './unnoted-restores/app.ts';
+import { appOf, appWithEventsOf } from './unnoted-restores/app.ts';
 
 interface Stored {
   readonly disk: StoredFiles;
@@ -28,10 +28,10 @@ const PATIENCE_MS = 70_000;
 
 const { app, tasks, plain } = appOf(product);
 
-async function open(name: string) {
+async function open(name: string, served = app) {
   const { disk, pages, nowMs } = await storedData<Stored>(name);
   // With the seed of the data, the server would draw the ids of its predecessors.
-  const world = new RoomsWorld({ seed: 2, app, jobs: hostJobs(), brokers: 1, servers: 1 });
+  const world = new RoomsWorld({ seed: 2, app: served, jobs: hostJobs(), brokers: 1, servers: 1 });
   const volume = world.brokers[0]!.disk.memory.mount();
   for (const [file, bytes] of Object.entries(disk))
     await world.result(volume.replace(file, Buffer.from(bytes, 'base64')));
@@ -169,4 +169,56 @@ it('the mark of a call that was resent to 5cd2b200 gets its landmark again', asy
   const [row] = (await stateRows(prefix)).values();
   // Only a resent write has the third number, which is the hash of its name.
   expect(JSON.parse(row!)).toContainEqual([1, 1_760_000_016, 3_436_091_793]);
+});
+
+describe('a repeated call of 198041ad whose event has got another key', () => {
+  const ROWS = '\u0000repeated events|';
+  const { app: served, cite } = appWithEventsOf(product);
+
+  async function openRenamed(name: string) {
+    const keys = await storedData<{ formerKey: string; presentKey: string }>(name);
+    const opened = await open(name, served);
+    const { world, titleOf } = opened;
+    /** Returns the key that is stored. */
+    async function citeFormerKey(): Promise<string | undefined> {
+      // Until it has accepted a call of the page, a server has other reasons to examine one.
+      await world.wait(2 * PATIENCE_MS);
+      const page = new ClientPage(world, 'bob');
+      const room = page.front().room('team');
+      await page.lead();
+      room.rows(tasks).subscribe(() => {});
+      for (const key of ['none', keys.formerKey]) {
+        await world.result(room.mutate(cite, key).then((it) => it.settled()));
+        await world.wait(1000);
+      }
+      return titleOf(tasks, 'cited');
+    }
+    return { ...keys, ...opened, citeFormerKey };
+  }
+
+  it('has a note, by which a new call gets the present key', async () => {
+    const { citeFormerKey, presentKey } = await openRenamed('repeated-events-198041ad');
+    expect(await citeFormerKey()).toBe(presentKey);
+  });
+
+  it('has nothing else that tells of the former key', async () => {
+    const it = await openRenamed('repeated-events-198041ad');
+    await it.deleteStateRows(ROWS);
+    expect(await it.citeFormerKey()).toBe(it.formerKey);
+  });
+
+  it('has only parts of the key in its note, which an erasure need not remove', async () => {
+    const { stateRows, presentKey } = await openRenamed('repeated-events-198041ad');
+    const note = [ROWS + presentKey.slice(11, 18), presentKey.slice(0, 11)];
+    expect([...(await stateRows(ROWS))]).toEqual([note]);
+  });
+
+  it('has a proof that brings the note back after a further restore', async () => {
+    const { visit, stateRows, citeFormerKey, presentKey } =
+      await openRenamed('noted-proof-198041ad');
+    expect((await stateRows(ROWS)).size).toBe(0);
+    expect(await visit('ann')).toEqual({ writes: 1, refusals: [] });
+    expect((await stateRows(ROWS)).size).toBe(1);
+    expect(await citeFormerKey()).toBe(presentKey);
+  });
 });

@@ -24,3 +24,21 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
   });
   return { app, tasks, plain, changeNothing };
 }
+
+/** An app whose calls append events, and store the key of one. */
+export function appWithEventsOf({ defineApp, mutation, table, topic }: typeof Product) {
+  const tasks = topic<string, Row>('tasks', { keep: 'latest', partitions: 1 });
+  const comments = table<string>(tasks, 'comments', { events: true });
+  const say = mutation('say', { topic: tasks, run: (tx) => tx.append(comments, 'hello') });
+  const cite = mutation('cite', {
+    topic: tasks,
+    args: 'json',
+    run: (tx, key) => tx.set('cited', { title: String(key) }),
+  });
+  const app = defineApp({
+    topics: { tasks, comments },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { team: { read: () => true, mutations: [say, cite] } },
+  });
+  return { app, tasks, comments, say, cite };
+}

@@ -37,7 +37,7 @@ function recordEntries(storage) {
 }
 
 /** A world whose backup has the public task `a`. */
-async function startStage(writeProgram) {
+async function startStage(writeProgram, hasEvents) {
   const product = await import(
     await writeProgram(`
       export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
@@ -50,7 +50,7 @@ async function startStage(writeProgram) {
       export { startClient } from './packages/simulator/src/workload/client-host.ts';
     `)
   );
-  const { app, ...parts } = product.appOf(product.rooms);
+  const { app, ...parts } = (hasEvents ? product.appWithEventsOf : product.appOf)(product.rooms);
   const world = await product.startBoard(app, { settings: { 'log.cleaner.backoff.ms': '1000' } });
   const put = (topic, value) =>
     world.result(world.servers[0].server.room('team').publish(topic, { key: 'a', value }));
@@ -197,12 +197,40 @@ const FILLERS = {
     await visit(dan);
     assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
   },
+
+  'repeated-events': renameEvent,
+
+  /** A second restore has lost the repeated call and its note. Only the proof in Ann's page knows of them. */
+  async 'noted-proof'(stage) {
+    const keys = await renameEvent(stage);
+    await stage.restore();
+    return keys;
+  },
 };
 
+/** Ann's page never got the answer to a call, and has repeated it after a restore. So its event has got another key. */
+async function renameEvent({ product, world, tasks, comments, say, open, put, restore, visit }) {
+  const keyOfEvent = async () =>
+    (await world.result(world.servers[0].server.room('team').read(comments)))[0].key;
+  const ann = await open('ann');
+  for (const title of ['1', '2', '3']) await put(tasks, { title });
+  ann.page.setOffline(true);
+  ann.page.onConnection = (connection) => product.hideFields(connection, ['sequence']);
+  await world.result(ann.room.mutate(say));
+  await visit(ann);
+  ann.page.onConnection = () => {};
+  const formerKey = await keyOfEvent();
+  await restore();
+  await visit(ann);
+  const presentKey = await keyOfEvent();
+  assert.notEqual(presentKey, formerKey);
+  return { formerKey, presentKey };
+}
+
 async function make(kind, writeProgram) {
-  const stage = await startStage(writeProgram);
-  await FILLERS[kind](stage);
-  return stage.finish();
+  const stage = await startStage(writeProgram, ['repeated-events', 'noted-proof'].includes(kind));
+  const facts = await FILLERS[kind](stage);
+  return { ...facts, ...(await stage.finish()) };
 }
 
 export const unnotedRestoreMakers = (writeProgram) =>
