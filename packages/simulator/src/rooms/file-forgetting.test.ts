@@ -42,6 +42,16 @@ describe.each(['room', 'event', 'author'] as const)('an erasure of the kind %s',
     };
   }
 
+  it('is told to the owner, and to others only if they see a record with the file', async () => {
+    const { run, upload, photo, erase, put, status } = await start();
+    await run(upload('ann', photo));
+    expect(await status('bob', photo)).toBe('ready');
+    await erase();
+    expect([await status('ann', photo), await status('bob', photo)]).toEqual(['gone', 'unknown']);
+    await put('quote', { photo }, 'bob');
+    expect(await status('bob', photo)).toBe('gone');
+  });
+
   it('outlasts the collector and the index', async () => {
     const { world, run, upload, photo, erase, rebuild, status, expectNoReturn } = await start();
     await run(upload('ann', photo));
