@@ -129,6 +129,16 @@ describe('the HTTP server', () => {
     expect((await ask(server, '/', { headers: { host: 'localhost' } })).status).toBe(200);
   });
 
+  it('logs the path of a request that fails without its query', async () => {
+    const logged: unknown[] = [];
+    const server = await serve({
+      logger: { ...recordingLogger([]), error: (_, fields) => void logged.push(fields) },
+      routes: { '/fails': () => Promise.reject(new Error('broken')) },
+    });
+    await ask(server, '/fails?ticket=hush');
+    expect(logged).toMatchObject([{ path: '/fails' }]);
+  });
+
   it('answers 500 if a page fails, logs the error and continues', async () => {
     const lines: string[] = [];
     const server = await serve({

@@ -13,6 +13,7 @@ import {
 import type { Socket } from 'node:net';
 import { setImmediate } from 'node:timers';
 import type { Listener, Logger } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 import { listenError } from '@odradek/transport/tcp';
 import type { ServerTls } from '@odradek/transport/tls';
 import { createHostCheck } from '@odradek/transport/websocket';
@@ -107,7 +108,7 @@ export async function createHttpServer(options: HttpServerOptions): Promise<List
     if (options.mounted?.takes(request.url ?? '')) return options.mounted.handle(request, response);
     answer(request)
       .catch((error: unknown) => {
-        options.logger.error('an HTTP request failed', { path: request.url, error });
+        options.logger.error('an HTTP request failed', { path: withoutQuery(request.url), error });
         return text(500, 'the request failed: see the log of the broker');
       })
       .then((reply) => send(response, request, reply))

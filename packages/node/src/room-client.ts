@@ -1,4 +1,5 @@
 /** Connects a Node program to a room server, as a page does. `connect` loads this module when it is needed. */
+import { withoutQuery } from '@odradek/ports/errors';
 import { checkOptions, type OptionTable } from '@odradek/ports/options';
 import { SUBPROTOCOL, connectToRooms } from '@odradek/rooms/client';
 import type { RoomClient, RoomClientOptions } from '@odradek/rooms/client';
@@ -59,7 +60,7 @@ export async function dialerInNode(
 ): Promise<Dialer> {
   if (!/^wss?:\/\//.test(url) || !URL.canParse(url))
     throw new RangeError(
-      `${JSON.stringify(url)} is not an address of a room server: outside a page, use wss://host/path`,
+      `${JSON.stringify(withoutQuery(url))} is not an address of a room server: outside a page, use wss://host/path`,
     );
   if (tls && !url.startsWith('wss:')) throw new RangeError('`tls` needs an address with wss://');
   const transport = transportOf(given);

@@ -28,6 +28,16 @@ export function withPlainMessages(text: string, error: unknown): string {
 export const asError = (error: unknown): Error =>
   error instanceof Error ? error : new Error(String(error));
 
+/** How an address appears in an error or a log, because its query may have a token or a ticket. */
+export const withoutQuery = (address: unknown): string => String(address).split('?')[0]!;
+
+/** For an error of the runtime's `fetch` or `WebSocket`, which may quote the address. Any other error stays the same object. */
+export function withoutQuotedQuery(error: unknown): unknown {
+  const message = messageOf(error);
+  const plain = message.replace(/\?\S+/g, '');
+  return plain === message ? error : new Error(plain);
+}
+
 const appErrors = /*@__PURE__*/ new WeakSet<object>();
 
 /** Throws again what a callback of the app has thrown, and notes that the app must get this very object back. */

@@ -1,5 +1,6 @@
 /** Parses the addresses of brokers: host:port, or the URL of a WebSocket. */
 import type { Endpoint } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 import { UsageError } from '../host/world.ts';
 import type { Link } from '../host/world.ts';
 
@@ -34,7 +35,7 @@ function parseOne(text: string): { readonly link: Link; readonly endpoint: Endpo
   const port = Number(match?.[3] ?? PORT_DEFAULT);
   if (match === null || port > PORT_MAX)
     throw new UsageError(
-      `${JSON.stringify(text)} is not a broker address. Use host:port or ws://host:port/kafka`,
+      `${JSON.stringify(withoutQuery(text))} is not a broker address. Use host:port or ws://host:port/kafka`,
     );
   return { link: { kind: 'tcp' }, endpoint: { host: match[1] ?? match[2] ?? '', port } };
 }
@@ -45,7 +46,7 @@ function parseUrl(text: string): { readonly link: Link; readonly endpoint: Endpo
     url = new URL(text);
   } catch {
     throw new UsageError(
-      `${JSON.stringify(text)} is not a WebSocket address. Use ws://host:port/kafka`,
+      `${JSON.stringify(withoutQuery(text))} is not a WebSocket address. Use ws://host:port/kafka`,
     );
   }
   const secure = url.protocol === 'wss:';

@@ -4,6 +4,7 @@
  * with `topic()` (topic.ts).
  */
 import { asyncDispose, type AbortSignalLike, type Endpoint } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 import { checkOptions, pickOptions, type OptionTable } from '@odradek/ports/options';
 import { Admin } from '../admin/admin.ts';
 import { CLUSTER_OPTIONS } from '../cluster/cluster-base.ts';
@@ -491,7 +492,7 @@ export function parseBrokers(brokers: ConnectOptions['brokers']): readonly Endpo
     );
     const port = Number(match?.[3] ?? PORT_DEFAULT);
     if (match === null || port > 65_535)
-      throw new RangeError(`${JSON.stringify(broker)} is not host:port`);
+      throw new RangeError(`${JSON.stringify(withoutQuery(broker))} is not host:port`);
     return { host: match[1] ?? match[2] ?? '', port };
   });
 }

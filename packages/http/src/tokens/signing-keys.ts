@@ -3,6 +3,7 @@
  * and too old, so a broker without clients reads nothing.
  */
 import type { TokenChecks } from '@odradek/ports';
+import { messageOf, withoutQuotedQuery } from '@odradek/ports/errors';
 import type { JWK } from 'jose';
 import { textWithin } from './text-within.ts';
 
@@ -93,7 +94,7 @@ export class SigningKeys {
     } catch (error) {
       const isFirst = this.#failure === undefined;
       this.#failure = new KeysUnavailable(
-        `the keys at sasl.oauthbearer.jwks.endpoint.url cannot be read: ${(error as Error).message}`,
+        `the keys at sasl.oauthbearer.jwks.endpoint.url cannot be read: ${messageOf(withoutQuotedQuery(error))}`,
       );
       if (isFirst) this.#onProblem?.(this.#failure.message);
     }

@@ -6,6 +6,7 @@ import {
   OutcomeUnknown,
 } from '@odradek/client/client-errors';
 import type { AbortSignalLike } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 import type { DebugLog, RoomClient } from './api.ts';
 import { RoomFront } from './front/front.ts';
 import type { FrontOptions } from './front/front.ts';
@@ -102,11 +103,14 @@ async function welcomed(front: RoomFront, { address, signal }: RoomConnectOption
   const isOnline = (): true | undefined => {
     const { connection, unauthenticated, stalled, lastError } = front.getSnapshot();
     if (unauthenticated !== undefined)
-      throw new AuthenticationFailed(`${address}: ${unauthenticated}`);
+      throw new AuthenticationFailed(`${withoutQuery(address)}: ${unauthenticated}`);
     if (connection !== 'offline') return connection === 'online' || undefined;
-    throw new NoBrokerReachable(`the room server at ${address} cannot be used: ${lastError}`, {
-      retriable: stalled === undefined,
-    });
+    throw new NoBrokerReachable(
+      `the room server at ${withoutQuery(address)} cannot be used: ${lastError}`,
+      {
+        retriable: stalled === undefined,
+      },
+    );
   };
   await waiting.until(isOnline, { signal }).finally(unsubscribe);
 }

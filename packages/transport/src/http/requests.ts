@@ -1,5 +1,6 @@
 /** The requests of one connection over HTTP (see protocol.ts). */
 import { TransportError, type Clock, type Random } from '@odradek/ports';
+import { withoutQuotedQuery } from '@odradek/ports/errors';
 import * as protocol from './protocol.ts';
 
 export interface RequestOptions {
@@ -99,8 +100,9 @@ export class Requests {
           isClosed: status === protocol.STATUS_CLOSED,
         },
       );
-    } catch (cause) {
-      if (cause instanceof RequestFailed) throw cause;
+    } catch (error) {
+      if (error instanceof RequestFailed) throw error;
+      const cause = withoutQuotedQuery(error);
       throw new RequestFailed(`Cannot reach ${this.url}: ${String(cause)}`, { cause });
     } finally {
       this.clock.clearTimeout(timer);

@@ -6,6 +6,7 @@ import {
   type ConnectionHandler,
   type TimerHandle,
 } from '@odradek/ports';
+import { withoutQuotedQuery } from '@odradek/ports/errors';
 import { joined } from '@odradek/ports/joined';
 import { sendHighWaterBytes } from '../buffer-limits.ts';
 import { Inbox } from '../inbox.ts';
@@ -89,8 +90,8 @@ export class WebSocketClientConnection implements Connection {
   #graceTimer: TimerHandle | undefined;
   #drainTimer: TimerHandle | undefined;
 
-  constructor(webSocket: WebSocketLike, url: string, options: ConnectionOptions) {
-    this.remoteAddress = url;
+  constructor(webSocket: WebSocketLike, address: string, options: ConnectionOptions) {
+    this.remoteAddress = address;
     this.#webSocket = webSocket;
     this.#clock = options.clock;
     this.#closeGraceMs = options.closeGraceMs ?? 5_000;
@@ -106,9 +107,10 @@ export class WebSocketClientConnection implements Connection {
       if (data !== undefined) this.#receive(data);
     });
     webSocket.addEventListener('error', (event) => {
+      const cause = withoutQuotedQuery(event.error ?? event.message);
       this.#cause ??= new TransportError(
-        `The connection to ${url} failed: ${describeError(event.error ?? event.message)}.`,
-        { cause: event.error },
+        `The connection to ${address} failed: ${describeError(cause)}.`,
+        { cause },
       );
     });
     webSocket.addEventListener('close', (event) => this.#closed(event.code, event.reason));

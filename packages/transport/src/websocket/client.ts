@@ -5,6 +5,7 @@ import {
   type Dial,
   type TimerHandle,
 } from '@odradek/ports';
+import { withoutQuery, withoutQuotedQuery } from '@odradek/ports/errors';
 import {
   WebSocketClientConnection,
   describeError,
@@ -43,9 +44,10 @@ export function dialWebSocket(
   options: WebSocketDialOptions,
   signal?: AbortSignalLike,
 ): Promise<Connection> {
+  const address = withoutQuery(url);
   if (signal?.aborted)
     return Promise.reject(
-      new TransportError(`Connecting to ${url} was aborted.`, { cause: signal.reason }),
+      new TransportError(`Connecting to ${address} was aborted.`, { cause: signal.reason }),
     );
   return new Promise((resolve, reject) => {
     let webSocket: WebSocketLike;
@@ -54,11 +56,12 @@ export function dialWebSocket(
         options.protocols === undefined
           ? new options.WebSocket(url)
           : new options.WebSocket(url, [...options.protocols]);
-    } catch (cause) {
-      reject(new TransportError(`Cannot connect to ${url}: ${String(cause)}`, { cause }));
+    } catch (error) {
+      const cause = withoutQuotedQuery(error);
+      reject(new TransportError(`Cannot connect to ${address}: ${String(cause)}`, { cause }));
       return;
     }
-    const connection = new WebSocketClientConnection(webSocket, url, options);
+    const connection = new WebSocketClientConnection(webSocket, address, options);
     let failure: unknown;
     let isSettled = false;
     const settle = (): boolean => {
@@ -73,9 +76,9 @@ export function dialWebSocket(
       reject(new TransportError(message, { cause }));
       connection.destroy();
     };
-    const abort = (): void => fail(`Connecting to ${url} was aborted.`, signal?.reason);
+    const abort = (): void => fail(`Connecting to ${address} was aborted.`, signal?.reason);
     const timer: TimerHandle = options.clock.setTimeout(
-      () => fail(`${url} did not answer in time.`),
+      () => fail(`${address} did not answer in time.`),
       options.connectTimeoutMs ?? connectTimeoutMsDefault,
     );
     signal?.addEventListener('abort', abort);
@@ -84,10 +87,10 @@ export function dialWebSocket(
       if (settle()) resolve(connection);
     });
     webSocket.addEventListener('error', (event) => {
-      failure ??= event.error ?? event.message;
+      failure ??= withoutQuotedQuery(event.error ?? event.message);
     });
     webSocket.addEventListener('close', () =>
-      fail(`Cannot connect to ${url}: ${describeError(failure)}`, failure),
+      fail(`Cannot connect to ${address}: ${describeError(failure)}`, failure),
     );
   });
 }

@@ -3,6 +3,7 @@
  * "wss://events.example.org/kafka" or "127.0.0.1:9094".
  */
 import type { Endpoint } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 
 export interface UpstreamAddress {
   readonly bootstrap: readonly Endpoint[];
@@ -34,7 +35,7 @@ function urlOf(address: string): URL {
   const text = hasProtocol ? address : `${protocol}://${address}`;
   if (URL.canParse?.(text) === false || (!hasProtocol && address.includes('://')))
     throw new RangeError(
-      `${JSON.stringify(address)} is not an address of a server: use wss://host:port or host:port`,
+      `${JSON.stringify(withoutQuery(address))} is not an address of a server: use wss://host:port or host:port`,
     );
   return new URL(text);
 }

@@ -4,6 +4,7 @@
  */
 import { parseBrokers } from '@odradek/client';
 import type { ConnectOptions } from '@odradek/client';
+import { withoutQuery } from '@odradek/ports/errors';
 import { parseUpstream } from '../bus/upstream-address.ts';
 import type { UpstreamAddress } from '../bus/upstream-address.ts';
 
@@ -20,6 +21,6 @@ export function parseAddress(
     throw new RangeError('write the addresses in `brokers` all with wss:// or all without it');
   const address = parseUpstream(urls.map((each) => each.trim()));
   if (tls !== undefined && tls !== address.secure)
-    throw new RangeError(`\`tls\` is ${tls}, but the address is ${urls[0]}`);
+    throw new RangeError(`\`tls\` is ${tls}, but the address is ${withoutQuery(urls[0])}`);
   return address;
 }

@@ -1,6 +1,6 @@
 /** Sends the requests of files with the client's login, and ends those that stall. */
 import type { AbortSignalLike, Clock } from '@odradek/ports';
-import { messageOf } from '@odradek/ports/errors';
+import { messageOf, withoutQuotedQuery } from '@odradek/ports/errors';
 import type { FileHome } from '@odradek/rooms/client';
 import { HttpFailure, Timer, USER_HEADER } from '@odradek/rooms/client/files';
 import { within } from '../timing.ts';
@@ -103,7 +103,7 @@ export class Requests {
         cache: 'no-store',
         redirect: 'error',
         signal: exchange.signal,
-      }),
+      }).catch((error: unknown) => Promise.reject(withoutQuotedQuery(error))),
     );
     if (response.ok) return response;
     if (response.status === 401) this.#token = undefined;
