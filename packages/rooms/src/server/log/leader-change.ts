@@ -9,7 +9,7 @@ import {
 import { ErrorCode } from '@odradek/protocol';
 import { retryPauseMs, type Changes } from '../waiting.ts';
 
-/** A cluster needs about ten seconds, and twice that if the broker was also its controller. */
+/** Well above the time in which a cluster misses a broker and chooses new leaders. */
 const CHANGE_MS_MAX = 30_000;
 const PAUSE_MS_MAX = 500;
 
