@@ -12,6 +12,7 @@ import { Requests } from '../../packages/transport/src/http/requests.ts';
 import { parseUpstream } from '../../packages/web/src/bus/upstream-address.ts';
 import { parseAddress } from '../../packages/web/src/entries/broker-address.ts';
 import { Requests as FileRequests } from '../../packages/web/src/files/requests.ts';
+import { roomsUrlOf } from '../../packages/web/src/rooms/page-host.ts';
 import { freePort } from '../support/free-port.ts';
 
 vi.stubGlobal('origin', 'http://127.0.0.1');
@@ -53,6 +54,7 @@ const FAILURES: Record<string, () => unknown> = {
     ),
   'a client of rooms without a server': () => connectInNode({ rooms: unused }),
   'an invalid address of rooms in Node': () => dialerInNode(`/bus${QUERY}`, {}),
+  'an invalid address of rooms in a page': () => roomsUrlOf(`https://host/bus${QUERY}`),
   'an invalid upstream': () => parseUpstream(`https://host/bus${QUERY}`),
   'an address that contradicts `tls`': () => parseAddress(unused, true),
   'an address in place of a broker': () => parseBrokers(unused),

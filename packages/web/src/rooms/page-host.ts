@@ -1,5 +1,6 @@
 /** What a client of rooms needs from a page. */
 import type { AbortSignalLike, Clock, Connection, Random } from '@odradek/ports';
+import { withoutQuery } from '@odradek/ports/errors';
 import { SUBPROTOCOL } from '@odradek/rooms/client';
 import { dialerWithFallback, transportOf, type Dialer } from '@odradek/transport/fallback';
 import { dialRoomServer } from '@odradek/transport/to-the-edge';
@@ -15,7 +16,7 @@ export function roomsUrlOf(address: unknown): string {
       : String(address);
   if (/^wss?:\/\/./.test(url) && URL.canParse?.(url) !== false) return url;
   throw new RangeError(
-    `${JSON.stringify(address)} is not an address of a room server: use /path or wss://host/path`,
+    `${JSON.stringify(withoutQuery(address))} is not an address of a room server: use /path or wss://host/path`,
   );
 }
 
