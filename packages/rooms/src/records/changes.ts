@@ -10,7 +10,7 @@ export const REPLACES_HEADER = 'odradek.replaces';
 export const ALL_OF_AUTHOR = '*';
 /** `TIMESTAMP@OFFSET` of an event's last edit. It has only the time while the edit is pending. */
 export const EDITED_HEADER = 'odradek.edited';
-/** In an imported event and in its edits: the id that the event had where it was exported. */
+/** In an event that was imported, or sent again after a restore, and in its changes: the id that the event had at first. */
 export const ID_HEADER = 'odradek.id';
 
 export function headerText(
@@ -30,7 +30,12 @@ export const editOf = (record: Content): string | undefined => headerText(record
 export const sharedIdOf = (event: Pick<Content, 'headers'> & Position): string =>
   headerText(event, ID_HEADER) ?? `${event.offset}@${event.timestampMs}`;
 
-export const editedBy = <Event extends Content>(
-  event: Event,
-  { value, headers }: Content,
-): Event => ({ ...event, value, headers: headers.slice(1) });
+export const idHeadersOf = ({ headers }: Pick<Content, 'headers'>): Content['headers'] =>
+  headers.filter(({ key }) => key === ID_HEADER);
+
+/** A pending edit lacks the id of its event. */
+export const editedBy = <Event extends Content>(event: Event, edit: Content): Event => ({
+  ...event,
+  value: edit.value,
+  headers: [...edit.headers.slice(1), ...(headerText(edit, ID_HEADER) ? [] : idHeadersOf(event))],
+});

@@ -211,7 +211,7 @@ export type FromPage =
        */
       defaults?: readonly string[];
       acceptedMs?: number;
-      /** The `proof` of a lost write, or else what the user had seen (seen.ts), or else the offset that a lost write had at first. */
+      /** The `proof` of a lost write, or else what the user had seen (seen.ts), or else the offset that a lost write had at first. See also server/admission/provenance.ts. */
       origin?: string | number;
     }
   /**

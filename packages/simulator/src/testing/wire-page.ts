@@ -30,6 +30,8 @@ export interface WriteOptions {
   readonly key?: string;
   readonly sequence?: number;
   readonly isRepeated?: boolean;
+  readonly acceptedMs?: number | undefined;
+  readonly origin?: string | number | undefined;
   readonly removed?: readonly string[];
 }
 

@@ -6,7 +6,7 @@
 import type { HeaderInput } from '@odradek/protocol';
 import { tableOfRecord } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
-import { editOf } from '../../records/changes.ts';
+import { ID_HEADER, editOf } from '../../records/changes.ts';
 import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -25,6 +25,7 @@ import type { MaybePromise } from '../waiting.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
+import { provenIdOf } from './provenance.ts';
 import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -43,6 +44,9 @@ export interface Resent {
 }
 
 export const NO_RECORD: Outcome = { offset: -1 };
+
+const ID_LOST =
+  'a page has sent a lost event again whose former id no server has signed: it gets a new id, so replies do not find it';
 
 const superseded = (since: string): Refused => ({
   errorName: 'Superseded',
@@ -89,7 +93,12 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
   if (write.target !== undefined) return noted(await decideChange(it, acceptedMs), notes);
   if (partition.hasRows) return noted(await decideRow(it, acceptedMs), notes);
   if (typeof origin === 'number') notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
-  return withItsChange(it, noted(await it.authorize(), notes));
+  const id = provenIdOf(sender, write);
+  if (id !== undefined) notes.push(textHeader(ID_HEADER, id));
+  const verdict = await it.authorize();
+  if (id === undefined && 'headers' in verdict)
+    sender.services.warnings.warn(ID_LOST, { topic: write.topic, room: write.room });
+  return withItsChange(it, noted(verdict, notes));
 }
 
 /**

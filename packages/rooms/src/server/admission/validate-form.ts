@@ -25,7 +25,12 @@ export interface Target {
 
 /** What a page has sent. */
 export type SentWrite = Omit<MessageOf<FromPage, 'write'>, 'type' | 'isCancelled'> &
-  Content & { readonly call: Call | undefined; readonly target: Target | undefined };
+  Content & {
+    readonly call: Call | undefined;
+    readonly target: Target | undefined;
+    /** Of a lost write (provenance.ts). */
+    readonly provenance?: string | undefined;
+  };
 
 const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
 

@@ -11,6 +11,7 @@ import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import { proofOfEvent, splitProvenance } from '../admission/provenance.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
@@ -72,6 +73,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   readonly origin: SentWrite['origin'];
   /** Only a lost call gets the property. */
   declare readonly keysProof: string | undefined;
+  /** Only another lost write gets the property. */
+  declare readonly provenance: string | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -135,6 +138,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.who = account.id;
     this.#owner = owner;
     this.#plan = plan!;
+    if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
+      [this.origin, this.provenance] = splitProvenance(this.origin);
     if (headers.length === 0) return;
     for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
     this.call = callOf(content);
@@ -170,6 +175,13 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (partition.hasRows && this.acceptedMs !== undefined) this.isUndone = true;
     if (this.isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
     log.appender.submit(this);
+  }
+
+  /** What the page is to send as the `origin` if a restore loses the write. Undefined if it has that already. */
+  proofToKeep(offset: number, acceptedMs: number, logged: string | undefined): string | undefined {
+    const isPlain = this.call === undefined && this.target === undefined;
+    if (!isPlain || this.#partition?.hasRows !== false) return logged;
+    return this.acceptedMs === undefined ? proofOfEvent(this, this, offset, acceptedMs) : logged;
   }
 
   /** For a write that has been submitted. */

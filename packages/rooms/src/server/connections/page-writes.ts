@@ -142,10 +142,12 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       counters.writeDurations.add(counters.msSince(write.arrival));
       const { offset, value } = outcome;
       const lacksPublished = outcome.proof === PUBLISHED_LOST;
-      const proof = lacksPublished ? undefined : outcome.proof;
+      const logged = lacksPublished ? undefined : outcome.proof;
       if (lacksPublished) this.#tellPublishedLost(write);
       // The last record of a lost call may have the time of a later write.
       const acceptedMs = outcome.acceptedMs && (write.acceptedMs ?? outcome.acceptedMs);
+      const proof =
+        acceptedMs === undefined ? logged : write.proofToKeep(offset, acceptedMs, logged);
       const hasNotice = write.leftOut !== undefined && this.#tellLeftOut(write, write.leftOut);
       const isOutside = write.scope === 'outside' || undefined;
       output.send({ type: 'written', sequence, offset, acceptedMs, value, proof, isOutside });

@@ -8,7 +8,7 @@ import type {
   HandlerContext,
 } from '../../app/handler-api.ts';
 import type { CheckedHandler } from '../../app/rules.ts';
-import { headerText } from '../../records/changes.ts';
+import { ID_HEADER, headerText, targetOf } from '../../records/changes.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
 import { keyInTable, splitName, tableOfKey } from '../../queries/tables.ts';
 import { RESERVED_HEADERS } from '../../records/keys.ts';
@@ -26,6 +26,16 @@ import type { Changes } from '../waiting.ts';
 import { eventOffsetOf, isErased, isErasure, latestOf, survivorsOf } from './present-state.ts';
 import { PreviousRows, type Previous } from './previous-rows.ts';
 import { timelyRooms } from './timely-rooms.ts';
+
+/**
+ * A handler may pass its headers on to `publish`, which refuses those of the servers. So the id for `sharedIdOf` is a hidden
+ * property of the list.
+ */
+function headersForHandler(shown: LogRecord): LogRecord['headers'] {
+  const headers = shown.headers.filter((header) => !header.key.startsWith(RESERVED_HEADERS));
+  const id = headerText(shown, ID_HEADER) ?? targetOf(shown);
+  return id === undefined ? headers : Object.defineProperty(headers, ID_HEADER, { value: id });
+}
 
 /** How often a call out of order is repeated because its value has changed meanwhile. */
 const ROUNDS_MAX = 10;
@@ -201,7 +211,7 @@ export class HandlerCalls {
       owner: event ? event.author : author,
       key: (this.#table ? keyInTable(key!) : key) || null,
       offset: eventOffsetOf(shown),
-      headers: shown.headers.filter((header) => !header.key.startsWith(RESERVED_HEADERS)),
+      headers: headersForHandler(shown),
     };
     const decode = async (): Promise<HandledWrite<unknown>> => {
       const { value: bytes } = lifted(topic, shown);

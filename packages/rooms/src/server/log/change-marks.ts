@@ -4,9 +4,9 @@ import type { Change } from '../../store/state/events.ts';
 import {
   ALL_OF_AUTHOR,
   EDITED_HEADER,
-  ID_HEADER,
   REPLACES_HEADER,
   headerText,
+  idHeadersOf,
   targetOf,
 } from '../../records/changes.ts';
 import type { Content } from '../../records/room-record.ts';
@@ -35,14 +35,14 @@ export function changeMark(
 ): ChangeMark {
   const { offset, timestampMs, author } = event;
   const digest = digestOf(event, false);
-  // The headers of an edit replace those of its event, and an imported event must keep its id.
-  const id = 'headers' in event ? event.headers.filter(({ key }) => key === ID_HEADER) : [];
+  // The headers of an edit replace those of its event, and the event must keep its id. A handler gets it with a removal, too.
+  const id = 'headers' in event ? idHeadersOf(event) : [];
   return {
     mark: value === null ? 'removed' : 'edited',
     value,
     headers: [
       textHeader(REPLACES_HEADER, `${offset}@${timestampMs}`),
-      ...(value === null ? [] : [...headers, ...id, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
+      ...(value === null ? id : [...headers, ...id, textHeader(EVENT_AUTHOR_HEADER, author ?? '')]),
       ...(digest === undefined ? [] : [textHeader(EVENT_ID_HEADER, digest)]),
     ],
   };

@@ -2,7 +2,7 @@
  * After a restore, an edit or a removal can return before its event. It waits in the log as the mark `early`, which no
  * reader gets, and is appended again directly behind the event.
  */
-import { REPLACES_HEADER } from '../../records/changes.ts';
+import { REPLACES_HEADER, idHeadersOf } from '../../records/changes.ts';
 import { PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import type { Content } from '../../records/room-record.ts';
 import { changeMark } from './change-marks.ts';
@@ -42,6 +42,7 @@ export function withEarlyChange(write: NamedWrite, event: Accepted, early: LogRe
   const headers = [
     textHeader(REPLACES_HEADER, PRECEDING_EVENT),
     ...early.headers,
+    ...idHeadersOf(event),
     textHeader(RESTORED_HEADER, String(early.acceptedMs)),
     textHeader(PROOF_HEADER, early.proof!),
   ];

@@ -1,0 +1,79 @@
+/** Tests that an event keeps its shared id when its page sends it again after a restore. */
+import { sharedIdOf } from '@odradek/rooms';
+import { describe, expect, it } from 'vitest';
+import { TRIP, chat, startTrip } from '../testing/restored-trip.ts';
+import { WirePage } from '../testing/wire-page.ts';
+
+async function startWithQuestion() {
+  const trip = await startTrip();
+  const ann = await trip.open('ann');
+  const bob = await trip.open('bob');
+  await trip.accepted(ann.room.publish(chat, { value: 'Who drives?' }));
+  return { ...trip, ann, bob, id: sharedIdOf(bob.messages()[0]!)! };
+}
+
+describe('the shared id of a resent event', () => {
+  it('stays the same for pages and handlers, also after a second restore', async () => {
+    const { ann, bob, id, accepted, restore, events, handled } = await startWithQuestion();
+    await accepted(bob.room.publish(chat, { value: id }));
+    const replyId = sharedIdOf(ann.messages()[1]!);
+    for (let round = 0; round < 2; round++) {
+      await restore();
+      await bob.comeBack();
+      await ann.comeBack();
+      for (const messages of [ann.messages(), bob.messages()])
+        expect(messages.map(sharedIdOf)).toEqual([replyId, id]);
+      expect(bob.messages()[1]).toMatchObject({ id, offset: (await events())[1]!.offset });
+      expect(handled.at(-1)).toBe(`written ${id}`);
+    }
+  });
+
+  it('stays the same with a pending edit, an edit, a further restore and a removal', async () => {
+    const { world, ann, bob, id, accepted, restore, handled } = await startWithQuestion();
+    await restore();
+    await ann.comeBack();
+    await bob.comeBack();
+    bob.page.setOffline(true);
+    await world.result(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));
+    await world.until(() => bob.messages()[0]!.isPending);
+    expect(sharedIdOf(bob.messages()[0]!)).toBe(id);
+    await bob.comeBack();
+    expect(handled.at(-1)).toBe(`edited ${id}`);
+
+    // The edit returns before its event.
+    await restore();
+    await bob.comeBack();
+    await ann.comeBack();
+    for (const messages of [ann.messages(), bob.messages()])
+      expect(messages.map((it) => [it.value, sharedIdOf(it)])).toEqual([['Who flies?', id]]);
+    expect([ann.refusals, bob.refusals]).toEqual([[], []]);
+    await accepted(bob.room.remove(chat, bob.messages()[0]!));
+    expect(handled.at(-1)).toBe(`removed ${id}`);
+  });
+
+  it('is given neither to another write nor to a copy of the event', async () => {
+    const { world, open, restore, logged } = await startTrip();
+    const connect = (user: string) => WirePage.open(world, user, { writer: 'w' });
+    const first = await connect('ann');
+    const answer = await first.answer(first.write(TRIP, 'chat', 'first'));
+    if (answer.type !== 'written') throw new Error('the write is refused');
+    const { sequence, offset, acceptedMs, proof } = answer;
+    const lost = { sequence, acceptedMs, origin: proof, isRepeated: true };
+    await restore();
+    for (const [user, value, claim] of [
+      ['eve', 'with the proof of another user', lost],
+      ['cat', 'without a proof', { ...lost, origin: offset }],
+      ['ann', 'first', lost],
+      ['ann', 'copy', { ...lost, isRepeated: false }],
+      ['ann', 'another write', { ...lost, sequence: sequence + 1 }],
+    ] as const) {
+      const page = await connect(user);
+      await page.answer(page.write(TRIP, 'chat', value, claim));
+    }
+    const bob = await open('bob');
+    await world.until(() => bob.messages().at(-1)?.value === 'another write');
+    const named = bob.messages().filter((it) => sharedIdOf(it) === `${offset}@${acceptedMs}`);
+    expect(named).toMatchObject([{ author: 'ann', value: 'first' }]);
+    expect(logged()).toContain('it gets a new id');
+  });
+});
