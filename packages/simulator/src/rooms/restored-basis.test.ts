@@ -151,7 +151,7 @@ it('a proof does not tell how many rows a call has read', async () => {
   await accepted(bob.room.publish(tasks, { key: 'other0', value: {} }));
   await accepted(bob.room.mutate(renameAfterMany, ''));
   const kept = await bob.kept();
-  expect(kept.map(({ origin }) => origin.length)).toEqual([188, 60, 188]);
+  expect(kept.map(({ origin }) => origin.length)).toEqual([188, 109, 188]);
 });
 
 describe.each([

@@ -12,6 +12,7 @@ import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
+import { isEventErased } from '../log/lost-versions.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
 import {
   ServerOutdated,
@@ -22,6 +23,7 @@ import {
 } from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
+import { fateOfRow, isOfErasedEvent, warnOfDoubtfulRow } from './erased-writes.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
@@ -92,7 +94,12 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
   const notes = [textHeader(RESTORED_HEADER, String(acceptedMs))];
   if (write.target !== undefined) return noted(await decideChange(it, acceptedMs), notes);
   if (partition.hasRows) return noted(await decideRow(it, acceptedMs), notes);
-  if (typeof origin === 'number') notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
+  if (typeof origin === 'number') {
+    const first = { offset: origin, timestampMs: acceptedMs };
+    if (await isEventErased(sender.services.logs, write.topic, write.room, first))
+      return superseded('the event was erased');
+    notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
+  }
   const id = provenIdOf(sender, write);
   if (id !== undefined) notes.push(textHeader(ID_HEADER, id));
   const verdict = await it.authorize();
@@ -138,8 +145,12 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
     return removed.length > 0 ? NO_RECORD : it.authorize();
   // No write changes a hidden row, and its time is hidden, too.
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
+  // A superseded write has a fate, too, because the next one may have been written on it.
+  const fate = it.write.value === null ? 'clear' : await fateOfRow(it.sender, it.write, it.row);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
+  if (fate === 'erased') return superseded('an earlier author of the row was erased');
   const verdict = await it.authorize();
+  if (fate === 'doubtful' && 'headers' in verdict) warnOfDoubtfulRow(it.sender, it.write);
   if (verdict === KEY_OUTDATED) return verdict;
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.
@@ -182,6 +193,8 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
   );
   // The event was removed, or can never come back. Its page may have forgotten it because of this very removal.
   if (written !== undefined && (written !== 'passed' || value !== null)) return it.authorize();
+  if (value !== null && (await isOfErasedEvent(sender, write, name)))
+    return superseded('the event was erased');
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
   return noted(earlyMark(name, write), [textHeader(PROOF_HEADER, String(write.origin))]);

@@ -1,27 +1,20 @@
 /**
- * The *provenance* of a write is what a restore takes from the log and a page cannot prove by itself: the id of an event.
- * The server appends it to the `proof` of its answer, as `ORIGIN~PROVENANCE`, and the page returns both with a lost write.
- * It has no colon, because pages take a proof with one for that of an edit.
+ * The *provenance* of a write is what a restore takes from the log and a page cannot prove by itself: the id of an event,
+ * or the version that a row has replaced. The server appends it to the `proof` of its answer, as `ORIGIN~PROVENANCE`, and
+ * the page returns both with a lost write. It has no colon, because pages take a proof with one for that of an edit.
  */
-import { sha256 } from '@noble/hashes/sha2.js';
-import { utf8Encode } from '@odradek/protocol/utf8';
-import { hashText } from '../../store/state/keyed-hash.ts';
-import type { RoomLogs } from '../log/room-logs.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { VersionName } from '../log/lost-versions.ts';
+import { authorTagOf, hexOfWord, secretHashOf } from '../log/secret-hashes.ts';
 import { isSameSignature, type Prover } from './proofs.ts';
 import type { SentWrite } from './validate-form.ts';
 
 type Name = Pick<SentWrite, 'topic' | 'room' | 'sequence' | 'key'>;
 
-const keys: WeakMap<RoomLogs, DataView> = /*@__PURE__*/ new WeakMap();
-const words: Uint32Array = /*@__PURE__*/ new Uint32Array(2);
+const DIGITS = 16;
+const NOTHING: string = '0'.repeat(2 * DIGITS);
 
-/** Every event needs a signature, and an HMAC would take several microseconds. */
-function signed({ services: { logs }, writer }: Prover, write: Name, text: string): string {
-  let key = keys.get(logs);
-  if (key === undefined) {
-    key = new DataView(sha256(utf8Encode(`provenance ${logs.secret}`)).slice().buffer);
-    keys.set(logs, key);
-  }
+function signatureOf({ services, writer }: Prover, write: Name, text: string): string {
   const all = JSON.stringify([
     write.topic,
     write.room,
@@ -30,9 +23,12 @@ function signed({ services: { logs }, writer }: Prover, write: Name, text: strin
     write.key,
     text,
   ]);
-  hashText(key.getInt32(0), key.getInt32(4), all, words);
-  return `${text}_${words[0]!.toString(36)}-${words[1]!.toString(36)}`;
+  const words = secretHashOf(services.logs, all, 2);
+  return `${words[0]!.toString(36).padStart(7, '0')}-${words[1]!.toString(36).padStart(7, '0')}`;
 }
+
+const signed = (prover: Prover, write: Name, text: string): string =>
+  `${text}_${signatureOf(prover, write, text)}`;
 
 /** Undefined unless a server of this app has signed it for this write. */
 function signedText(prover: Prover, write: SentWrite): string | undefined {
@@ -61,3 +57,41 @@ export const proofOfEvent = (
  */
 export const provenIdOf = (prover: Prover, write: SentWrite): string | undefined =>
   write.isRepeated ? signedText(prover, write) : undefined;
+
+/** Encrypts and decrypts 32 hexadecimal digits. */
+function ciphered({ services }: Prover, nonce: string, digits: string): string {
+  const stream = secretHashOf(services.logs, `cipher ${nonce}`, 4);
+  let result = '';
+  for (let at = 0; at < stream.length; at++)
+    result += hexOfWord(Number.parseInt(digits.slice(8 * at, 8 * at + 8), 16) ^ stream[at]!);
+  return result;
+}
+
+/** It is encrypted and always has the same length, because a view may hide who has last changed the row, and when. */
+export function provenanceOfRow(
+  prover: Prover,
+  write: Name,
+  replaced: Pick<LogRecord, 'acceptedMs' | 'author'> | null,
+): string {
+  const time = Math.min(
+    Math.max(Math.floor(replaced?.acceptedMs ?? 0), 0),
+    Number.MAX_SAFE_INTEGER,
+  );
+  const plain = replaced
+    ? time.toString(16).padStart(DIGITS, '0') + authorTagOf(prover.services.logs, replaced.author)
+    : NOTHING;
+  const signature = signatureOf(prover, write, plain);
+  return `${ciphered(prover, signature, plain)}_${signature}`;
+}
+
+/** What a lost write of a row has replaced when it was first accepted. Undefined without a valid provenance. */
+export function replacedBy(
+  prover: Prover,
+  write: SentWrite,
+): Pick<VersionName, 'acceptedMs' | 'tag'> | 'nothing' | undefined {
+  const [digits = '', signature = ''] = write.provenance?.split('_') ?? [];
+  const plain = ciphered(prover, signature, digits);
+  if (!isSameSignature(signatureOf(prover, write, plain), signature)) return undefined;
+  if (plain === NOTHING) return 'nothing';
+  return { acceptedMs: Number.parseInt(plain.slice(0, DIGITS), 16), tag: plain.slice(DIGITS) };
+}

@@ -11,7 +11,7 @@ import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
-import { proofOfEvent, splitProvenance } from '../admission/provenance.ts';
+import { proofOfEvent, provenanceOfRow, splitProvenance } from '../admission/provenance.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
@@ -108,6 +108,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   #runner: CallRunner | undefined;
   #endReservation: (() => void) | undefined;
   #wasAsked = false;
+  /** The row on which it was last decided, or null if there was none. */
+  #replaced: Pick<LogRecord, 'acceptedMs' | 'author'> | null | undefined;
   #proofCount = 0;
 
   constructor(
@@ -180,8 +182,15 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   /** What the page is to send as the `origin` if a restore loses the write. Undefined if it has that already. */
   proofToKeep(offset: number, acceptedMs: number, logged: string | undefined): string | undefined {
     const isPlain = this.call === undefined && this.target === undefined;
-    if (!isPlain || this.#partition?.hasRows !== false) return logged;
-    return this.acceptedMs === undefined ? proofOfEvent(this, this, offset, acceptedMs) : logged;
+    if (!isPlain || this.#partition === undefined) return logged;
+    const isLost = this.acceptedMs !== undefined;
+    if (!this.#partition.hasRows)
+      return isLost ? logged : proofOfEvent(this, this, offset, acceptedMs);
+    // A lost write keeps its first provenance, also with the proof of a new basis.
+    if (isLost) return logged && this.provenance ? `${logged}~${this.provenance}` : logged;
+    if (this.#replaced === undefined || this.value === null || this.#plan.table?.hasSets)
+      return logged;
+    return `${logged ?? offset}~${provenanceOfRow(this, this, this.#replaced)}`;
   }
 
   /** For a write that has been submitted. */
@@ -242,6 +251,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     this.#checkRate();
     this.#wasAsked = true;
+    this.#replaced = row ? { acceptedMs: row.acceptedMs, author: row.author } : null;
     this.#endReservation?.();
     const isResent = this.acceptedMs !== undefined || this.claim !== undefined;
     const repeatedMs = this.#repeatedMs();

@@ -111,7 +111,9 @@ describe('the options', () => {
     expect(begun).toEqual([
       { type: 'author', author: 'bob', ...noted, lastOffsets: { 'cards/0': 1 } },
     ]);
-    expect(state.log.map(({ key }) => key)).toEqual(['cards|bob', 'foreign|bob']);
+    const keysIn = (room: string) => state.log.flatMap((it) => (it.room === room ? it.key : []));
+    expect(keysIn('\0erasures')).toEqual(['cards|bob', 'foreign|bob']);
+    expect(keysIn('\0row erasures')).toHaveLength(4);
     expect(logs.steps).toEqual(['files cards', 'store cards', 'all stores']);
   });
 

@@ -37,6 +37,7 @@ import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
 import { Overtaken, type ErasureOfAuthor, type UnfinishedErasures } from './unfinished.ts';
 import { noteErasure } from '../log/history.ts';
+import { noteRowErasure } from '../log/lost-versions.ts';
 
 const OPTIONS: OptionTable<EraseOptions> = {
   except: 'any',
@@ -198,6 +199,11 @@ async function eraseEverywhere(
 ): Promise<{ readonly remaining: readonly Remaining[]; readonly copies: readonly string[] }> {
   const { services } = parts;
   await inSteps(chosen, (topic) => noteErasure(services.logs, topic, author));
+  const keptRows = [...policies.keys()].filter((name) => policies.get(name) === 'keep');
+  await inSteps(
+    chosen.filter((topic) => services.logs.hasRows(topic)),
+    (topic) => noteRowErasure(services.logs, topic, author, keptRows),
+  );
   if (await hasHadFiles(services)) await parts.listFiles(author);
 
   const remaining: Remaining[] = [];

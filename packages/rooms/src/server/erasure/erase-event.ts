@@ -5,6 +5,7 @@ import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { topicOfFailure } from '../log/handler-rows.ts';
 import { claimOfEvent, firstPositionKeyOf, type LogRecord } from '../log/log-record.ts';
+import { noteEventErasure } from '../log/lost-versions.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Accepted } from '../log/writes/write.ts';
@@ -35,6 +36,10 @@ export async function eraseEvent(
     shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
   if (event === undefined) {
+    const { offset, timestampMs } = named;
+    // A restore may have lost the event, and then its page sends it again.
+    if (timestampMs !== undefined)
+      await noteEventErasure(services.logs, name.topic, room, { offset, timestampMs });
     // An earlier attempt may have left only the files.
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };

@@ -1,5 +1,6 @@
 /** The part of `eraseAuthor` that runs where a partition is. A new owner plans it again, and finds what is left. */
 import type { InPartition } from '../peers/calls/api.ts';
+import { heirsOf } from '../log/lost-versions.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import { NOBODY, erasureMarks } from './files.ts';
@@ -76,7 +77,10 @@ async function planOf(
   log: RoomLog,
   request: PartitionErasure,
 ): Promise<{ readonly survey: Survey; readonly rows: readonly RowPlan[] }> {
-  const survey = await surveyOf(services, log, request.author, request.upTo);
+  const heirs = log.partition.hasRows
+    ? await heirsOf(services.logs, request.topic, request.author)
+    : [];
+  const survey = await surveyOf(services, log, request.author, request.upTo, heirs);
   const rows: RowPlan[] = [];
   for (const [room, found] of survey.rooms)
     for (const key of found.rows.keys())

@@ -5,7 +5,9 @@ import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { changeIn, erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import type { VersionName } from '../log/lost-versions.ts';
 import { readOnward } from '../log/read-onward.ts';
+import { authorTagOf } from '../log/secret-hashes.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
@@ -58,12 +60,16 @@ export interface Survey {
 
 const hasResult = ({ group }: LogRecord): boolean => Boolean(group?.result?.trim());
 
-/** @param upTo - the `lastOffset` of the interrupted erasure that is being finished */
+/**
+ * @param upTo - the `lastOffset` of the interrupted erasure that is being finished
+ * @param heirs - a result of `heirsOf`
+ */
 export async function surveyOf(
   { app, logs }: Services,
   log: RoomLog,
   author: string,
   upTo: number = Infinity,
+  heirs: readonly VersionName[] = [],
 ): Promise<Survey> {
   const { partition } = log;
   await partition.sync();
@@ -107,7 +113,18 @@ export async function surveyOf(
     if (partition.hasRows && key && value !== null) keys.add(key);
     if (mark === 'erased') for (const row of erasedRows(record)) purged.set(...row);
   });
-  if ([...rooms.values()].some(({ keys }) => keys.size > 0)) await addHistories(app, survey);
+  const heirNames = new Set<string>();
+  for (const { room, key, acceptedMs, tag } of heirs) {
+    if (!logs.isInPartition(room, partition.client)) continue;
+    if (!rooms.has(room)) rooms.set(room, { keys: new Set(), rows: new Map(), purged: new Map() });
+    rooms.get(room)!.keys.add(key);
+    heirNames.add(JSON.stringify([room, key, acceptedMs, tag]));
+  }
+  const isHeir = ({ room, key, acceptedMs, author: writer }: LogRecord): boolean =>
+    heirNames.size > 0 &&
+    heirNames.has(JSON.stringify([room, key, acceptedMs, authorTagOf(logs, writer)]));
+  if ([...rooms.values()].some(({ keys }) => keys.size > 0))
+    await addHistories(app, survey, isHeir);
   const { newerAt } = survey;
   if (newerAt === undefined) return survey;
   if (!partition.hasRows) for (const offset of older) survey.singles.add(offset);
@@ -133,6 +150,7 @@ async function addEdit(survey: Survey, record: LogRecord): Promise<void> {
 async function addHistories(
   app: App,
   { log: { partition }, author, end, rooms }: Survey,
+  isHeir: (version: LogRecord) => boolean,
 ): Promise<void> {
   const { topic, cluster } = partition.client;
   const lagMs = await compactionLagMs(partition);
@@ -152,6 +170,10 @@ async function addHistories(
     if (record.value === null) return applyTombstone(room, record, author);
     const isOld = !room.rows.has(record.key!) && record.timestampMs <= compactedUntilMs;
     const row = applyVersion(room, record, author);
+    if (isHeir(record)) {
+      row.authors.set(author, record.offset);
+      row.isCopied = true;
+    }
     if (isOld) oldSince.set(row, record.offset);
     if (row.doubt === undefined && (await isOfCall(partition, record, before)))
       row.doubt = 'mutated';

@@ -1,0 +1,66 @@
+/** Finds the lost writes that an erasure would have taken if the restore had not lost them (log/lost-versions.ts). */
+import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
+import { deletedMs } from '../log/history.ts';
+import type { LogRecord, WriteName } from '../log/log-record.ts';
+import {
+  areRowsErased,
+  formerAuthorsOf,
+  isEventErased,
+  noteFormerAuthors,
+} from '../log/lost-versions.ts';
+import { authorTagOf } from '../log/secret-hashes.ts';
+import type { Changer } from './event-lookup.ts';
+import type { Prover } from './proofs.ts';
+import { replacedBy } from './provenance.ts';
+import type { SentWrite } from './validate-form.ts';
+
+/** 'doubtful': somebody was erased since, and nothing tells who had written the row before. */
+export type RowFate = 'erased' | 'doubtful' | 'clear';
+
+/** For a lost write of a row with a value. `row` is the present one. */
+export async function fateOfRow(
+  sender: Prover & Changer,
+  write: SentWrite,
+  row: LogRecord | undefined,
+): Promise<RowFate> {
+  const { logs } = sender.services;
+  const { topic, room } = write;
+  const key = write.key!;
+  const acceptedMs = write.acceptedMs!;
+  const place = { topic, table: joinName(topic, tableOfKey(key)) };
+  const replaced = replacedBy(sender, write);
+  if (replaced === 'nothing') return 'clear';
+  if (replaced !== undefined) {
+    const isBack =
+      row?.acceptedMs === replaced.acceptedMs && authorTagOf(logs, row.author) === replaced.tag;
+    if (isBack) return 'clear';
+    const tag = authorTagOf(logs, sender.author);
+    const earlier = await formerAuthorsOf(logs, topic, { room, key, ...replaced });
+    const others = [...new Set([replaced.tag, ...earlier])].filter((it) => it !== tag);
+    // A refused write needs the note, too, because the next one may have been written on it.
+    if (others.length > 0)
+      await noteFormerAuthors(logs, topic, { room, key, acceptedMs, tag }, others);
+    for (const other of others)
+      if (await areRowsErased(logs, place, other, acceptedMs)) return 'erased';
+  }
+  return (await areRowsErased(logs, place, '', acceptedMs)) ? 'doubtful' : 'clear';
+}
+
+/** The operator needs the name of each row, so this warning is never left out. */
+export function warnOfDoubtfulRow({ services }: Prover, { topic, room, key }: SentWrite): void {
+  services.logger.warn(
+    'a page has sent a lost row again that is older than an erasure, and its earlier versions are not back: check whether it has erased data',
+    { topic: joinName(topic, tableOfKey(key)), room, key: keyInTable(key!) },
+  );
+}
+
+/** For a lost edit whose event is not back. `event` is the write that has made the event. */
+export async function isOfErasedEvent(
+  { services: { logs } }: Prover,
+  edit: SentWrite,
+  event: WriteName,
+): Promise<boolean> {
+  const author = event.writer.slice(0, event.writer.lastIndexOf('|'));
+  if (edit.acceptedMs! <= ((await deletedMs(logs, edit, author)) ?? -1)) return true;
+  return isEventErased(logs, edit.topic, edit.room, edit.target!.position);
+}

@@ -1,0 +1,128 @@
+/**
+ * An erasure that is repeated after a restore cannot find what the restore has lost, but pages still have that. These notes
+ * in the state topic let the erasure and the lost writes meet, whichever comes first (admission/erased-writes.ts).
+ */
+import { sha256 } from '@noble/hashes/sha2.js';
+import { bytesToHex } from '@noble/hashes/utils.js';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import type { Position } from '../../records/room-record.ts';
+import type { LogRecord } from './log-record.ts';
+import type { RoomLogs } from './room-logs.ts';
+import { rowsIn } from './room-rows.ts';
+import { authorTagOf } from './secret-hashes.ts';
+
+/** By `TOPIC|TAG`, the topics and tables whose rows an author's last erasure has kept. `TOPIC|` has the time of anybody's. */
+const ROW_ERASURES = '\u0000row erasures';
+/** By digest, the events that `erase` has not found. */
+const EVENT_ERASURES = '\u0000event erasures';
+/** By the digest of a resent version, the tags of the authors of the lost versions on which it was written. */
+const FORMER_AUTHORS = '\u0000former authors';
+/** The same versions, for one of these authors. */
+const heirsRoomOf = (topic: string, tag: string): string => `\u0000heirs/${topic}/${tag}`;
+
+/** A version of a row. It has the same name before and after a restore. */
+export interface VersionName {
+  readonly room: string;
+  readonly key: string;
+  readonly acceptedMs: number;
+  /** A result of `authorTagOf`. */
+  readonly tag: string;
+}
+
+const digestOf = (...parts: readonly unknown[]): string =>
+  bytesToHex(sha256(utf8Encode(JSON.stringify(parts))).subarray(0, 16));
+
+const keyOfVersion = (topic: string, { room, key, acceptedMs, tag }: VersionName): string =>
+  digestOf(topic, room, key, acceptedMs, tag);
+
+const jsonIn = <T>(row: LogRecord): T => JSON.parse(utf8Decode(row.value!)) as T;
+
+export async function noteRowErasure(
+  logs: RoomLogs,
+  topic: string,
+  author: string,
+  kept: readonly string[],
+): Promise<void> {
+  await Promise.all([
+    logs.changeState(ROW_ERASURES, `${topic}|${authorTagOf(logs, author)}`, () =>
+      JSON.stringify(kept),
+    ),
+    logs.changeState(ROW_ERASURES, `${topic}|`, () => '[]'),
+  ]);
+}
+
+/** Whether an erasure since that time has not kept the rows of the table. With the tag '', any erasure counts. */
+export async function areRowsErased(
+  logs: RoomLogs,
+  { topic, table }: Readonly<Record<'topic' | 'table', string>>,
+  tag: string,
+  sinceMs: number,
+): Promise<boolean> {
+  const note = await logs.state.partition.row(ROW_ERASURES, `${topic}|${tag}`);
+  return (
+    note !== undefined && note.timestampMs >= sinceMs && !jsonIn<string[]>(note).includes(table)
+  );
+}
+
+export const noteEventErasure = (
+  logs: RoomLogs,
+  topic: string,
+  room: string,
+  { offset, timestampMs }: Position,
+): Promise<void> =>
+  logs.changeState(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs), (stored) =>
+    stored === undefined ? '{}' : undefined,
+  );
+
+export const isEventErased = async (
+  logs: RoomLogs,
+  topic: string,
+  room: string,
+  { offset, timestampMs }: Position,
+): Promise<boolean> =>
+  (await logs.state.partition.row(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs))) !==
+  undefined;
+
+export async function formerAuthorsOf(
+  logs: RoomLogs,
+  topic: string,
+  version: VersionName,
+): Promise<string[]> {
+  const note = await logs.state.partition.row(FORMER_AUTHORS, keyOfVersion(topic, version));
+  return note === undefined ? [] : jsonIn(note);
+}
+
+export async function noteFormerAuthors(
+  logs: RoomLogs,
+  topic: string,
+  version: VersionName,
+  tags: readonly string[],
+): Promise<void> {
+  const key = keyOfVersion(topic, version);
+  await Promise.all([
+    logs.changeState(FORMER_AUTHORS, key, (stored) => {
+      const known = JSON.parse(stored ?? '[]') as string[];
+      const added = tags.filter((tag) => !known.includes(tag));
+      return added.length > 0 ? JSON.stringify([...known, ...added]) : undefined;
+    }),
+    ...tags.map((tag) =>
+      logs.changeState(heirsRoomOf(topic, tag), key, (stored) =>
+        stored === undefined ? JSON.stringify(version) : undefined,
+      ),
+    ),
+  ]);
+}
+
+/** The resent versions that were written on a lost version of the author. The log need not have them. */
+export async function heirsOf(
+  logs: RoomLogs,
+  topic: string,
+  author: string,
+): Promise<VersionName[]> {
+  const { partition } = logs.state;
+  await partition.sync();
+  const heirs: VersionName[] = [];
+  for await (const notes of rowsIn(partition, heirsRoomOf(topic, authorTagOf(logs, author))))
+    heirs.push(...notes.map(jsonIn<VersionName>));
+  return heirs;
+}

@@ -1,0 +1,141 @@
+/** Tests that lost writes do not bring back what an erasure has taken, if the erasure is repeated after the restore. */
+import { describe, expect, it } from 'vitest';
+import { TRIP, chat, kids, startTrip } from '../testing/restored-trip.ts';
+
+const WARNING = 'check whether it has erased data';
+const amy = (bus: number) => ({ key: 'amy', value: { medical: 'PRIVATE', bus } });
+
+describe.each([false, true])('a row of an erased author (view: %s)', (hasView) => {
+  async function start() {
+    const trip = await startTrip({ hasView });
+    const { world, server, open, accepted } = trip;
+    const ann = await open('ann');
+    const tea = await open('tea');
+    await accepted(ann.room.publish(kids, amy(1)));
+    const erase = (policy: 'erase' | 'keep' = 'erase', author = 'ann') =>
+      world.result(server().eraseAuthor(author, { rows: { kids: policy } }));
+    return { ...trip, ann, tea, erase };
+  }
+
+  it('does not return with the writes of others, but their other rows do', async () => {
+    const { tea, open, accepted, restore, erase, rows, logged } = await start();
+    const bob = await open('bob');
+    for (const bus of [2, 3]) void tea.room.publish(kids, amy(bus));
+    await accepted(tea.room.publish(kids, amy(4)));
+    await accepted(bob.room.publish(kids, amy(5)));
+    for (const bus of [1, 2])
+      await accepted(tea.room.publish(kids, { key: 'ben', value: { bus } }));
+    await restore();
+    await erase();
+    await tea.comeBack();
+    await bob.comeBack();
+    expect(await rows()).toEqual({ ben: { bus: 2 } });
+    expect([...tea.refusals, ...bob.refusals]).toEqual(Array(4).fill('Superseded'));
+    expect(logged()).not.toContain(WARNING);
+  });
+
+  it('does not return behind an update', async () => {
+    const { tea, accepted, restore, erase, rows } = await start();
+    await accepted(tea.room.update(kids, 'amy', { bus: 2 }));
+    await accepted(tea.room.publish(kids, amy(3)));
+    await restore();
+    await erase();
+    await tea.comeBack();
+    expect(await rows()).toEqual({});
+  });
+
+  it('does not return after a second restore', async () => {
+    const { ann, tea, accepted, restore, erase, rows } = await start();
+    await accepted(tea.room.publish(kids, amy(2)));
+    await restore();
+    await ann.comeBack();
+    await tea.comeBack();
+    await restore();
+    await erase();
+    await tea.comeBack();
+    expect(await rows()).toEqual({});
+  });
+
+  it.each(['erase', 'keep'] as const)(
+    'is found if it returns before the erasure (%s)',
+    async (policy) => {
+      const { world, server, tea, accepted, restore, erase, rows } = await start();
+      for (const bus of [2, 3]) await accepted(tea.room.publish(kids, amy(bus)));
+      await restore();
+      await tea.comeBack();
+      const found = async () =>
+        (await world.result(server().eraseAuthor('ann', { dryRun: true }))).rows;
+      expect(await found()).toMatchObject([{ key: 'amy', doubt: 'shared' }]);
+      expect(await erase(policy)).toMatchObject({ isErased: true });
+      expect(await rows()).toEqual(policy === 'keep' ? { amy: amy(3).value } : {});
+      expect(await found()).toEqual([]);
+    },
+  );
+
+  it.each([
+    ['keep', 'ann'],
+    ['erase', 'eve'],
+  ] as const)("returns after an erasure with '%s' of %s", async (policy, author) => {
+    const { tea, accepted, restore, erase, rows } = await start();
+    await accepted(tea.room.publish(kids, amy(2)));
+    await restore();
+    await erase(policy, author);
+    await tea.comeBack();
+    expect([await rows(), tea.refusals]).toEqual([{ amy: amy(2).value }, []]);
+  });
+
+  it('returns as it was created again after the erasure', async () => {
+    const { tea, accepted, leave, restore, erase, rows } = await start();
+    await accepted(tea.room.publish(kids, amy(2)));
+    leave();
+    await erase();
+    await tea.comeBack();
+    for (const bus of [3, 4])
+      await accepted(tea.room.publish(kids, { key: 'amy', value: { bus } }));
+    await restore();
+    await erase();
+    await tea.comeBack();
+    await erase();
+    expect(await rows()).toEqual({ amy: { bus: 4 } });
+  });
+
+  it('is named in a warning if the version that links it to the author is not back', async () => {
+    const { tea, open, accepted, restore, erase, logged } = await start();
+    const bob = await open('bob');
+    await accepted(tea.room.publish(kids, amy(2)));
+    await accepted(bob.room.publish(kids, amy(3)));
+    await restore();
+    await erase();
+    await bob.comeBack();
+    expect(logged()).toMatch(new RegExp(`${WARNING}.*amy`));
+  });
+
+  it('does not return to a deleted room', async () => {
+    const { world, server, ann, tea, accepted, restore, rows } = await start();
+    await accepted(tea.room.publish(kids, amy(2)));
+    await restore();
+    await world.result(server().room(TRIP).delete());
+    await tea.comeBack();
+    await ann.comeBack();
+    expect(await rows()).toEqual({});
+  });
+});
+
+describe('an erased event', () => {
+  it.each(['eraseAuthor', 'erase'])('does not return after %s, nor does its edit', async (how) => {
+    const { world, server, open, accepted, restore, events } = await startTrip();
+    const ann = await open('ann');
+    const tea = await open('tea');
+    await accepted(ann.room.publish(chat, { value: 'PRIVATE' }));
+    await accepted(tea.room.edit(chat, tea.messages()[0]!, 'PRIVATE, edited'));
+    await accepted(tea.room.publish(chat, { value: 'other' }));
+    const [event] = await events();
+    await restore();
+    if (how === 'erase') await world.result(server().room(TRIP).erase(chat, event!));
+    else await world.result(server().eraseAuthor('ann'));
+    await tea.comeBack();
+    await ann.comeBack();
+    expect(tea.refusals).toEqual(['Superseded']);
+    expect(await events()).toMatchObject([{ value: 'other' }]);
+  });
+});
