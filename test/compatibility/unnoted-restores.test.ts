@@ -26,7 +26,7 @@ const STATE = 'odradek.rooms.app.state';
 /** Longer than a write waits for a lost one. */
 const PATIENCE_MS = 70_000;
 
-const { app, tasks, plain } = appOf(product);
+const { app, tasks, plain, notes } = appOf(product);
 
 async function open(name: string) {
   const { disk, pages, nowMs } = await storedData<Stored>(name);
@@ -169,4 +169,27 @@ it('the mark of a call that was resent to 5cd2b200 gets its landmark again', asy
   const [row] = (await stateRows(prefix)).values();
   // Only a resent write has the third number, which is the hash of its name.
   expect(JSON.parse(row!)).toContainEqual([1, 1_760_000_016, 3_436_091_793]);
+});
+
+describe('the provenance of 1629db7b', () => {
+  it('keeps erased data from returning, and gives a resent event its id', async () => {
+    const { world, visit, titleOf } = await open('provenance-1629db7b');
+    expect((await visit('bob')).refusals).toEqual(['Superseded', 'Superseded']);
+    expect(await titleOf(plain, 'of ann')).toBeUndefined();
+    const reader = new ClientPage(world, 'cat');
+    const timeline = reader.front().room('team').timeline(notes);
+    timeline.subscribe(() => {});
+    await reader.lead();
+    await world.until(() => timeline.getSnapshot().messages.length > 0);
+    const [note, ...others] = timeline.getSnapshot().messages;
+    expect([note!.value, others]).toEqual(['kept', []]);
+    expect(Number(product.sharedIdOf(note!)!.split('@')[1])).toBeLessThan(note!.timestampMs);
+  });
+
+  it('lets an erasure find a row that has returned before it', async () => {
+    const { world, titleOf } = await open('provenance-1629db7b');
+    expect(await titleOf(plain, 'of eve')).toBe('dan');
+    await world.result(world.servers[0]!.server!.eraseAuthor('eve', { rows: { plain: 'erase' } }));
+    expect(await titleOf(plain, 'of eve')).toBeUndefined();
+  });
 });

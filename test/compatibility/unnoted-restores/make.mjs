@@ -197,6 +197,27 @@ const FILLERS = {
     await visit(dan);
     assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
   },
+
+  /**
+   * The restore has lost all of these writes, and only Dan has been back. The erasures of Ann and of the second note were
+   * repeated, and that of Eve was not.
+   */
+  async provenance({ world, plain, notes, open, accepted, restore, visit }) {
+    const users = {};
+    for (const name of ['ann', 'bob', 'dan', 'eve']) users[name] = await open(name);
+    const write = (name, key) =>
+      accepted(users[name].room.publish(plain, { key, value: { title: name } }));
+    for (const name of ['ann', 'dan', 'bob']) await write(name, 'of ann');
+    for (const name of ['eve', 'dan']) await write(name, 'of eve');
+    for (const value of ['kept', 'erased'])
+      await accepted(users.bob.room.publish(notes, { value }));
+    const [, erased] = await world.result(world.servers[0].server.room('team').read(notes));
+    await restore();
+    const { server } = world.servers[0];
+    await world.result(server.eraseAuthor('ann', { rows: { plain: 'erase' } }));
+    await world.result(server.room('team').erase(notes, erased));
+    await visit(users.dan);
+  },
 };
 
 async function make(kind, writeProgram) {
