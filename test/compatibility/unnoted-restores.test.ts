@@ -26,7 +26,7 @@ const STATE = 'odradek.rooms.app.state';
 /** Longer than a write waits for a lost one. */
 const PATIENCE_MS = 70_000;
 
-const { app, tasks, plain } = appOf(product);
+const { app, tasks, plain, notes } = appOf(product);
 
 async function open(name: string, served = app) {
   const { disk, pages, nowMs } = await storedData<Stored>(name);
@@ -220,5 +220,28 @@ describe('a repeated call of 198041ad whose event has got another key', () => {
     expect(await visit('ann')).toEqual({ writes: 1, refusals: [] });
     expect((await stateRows(ROWS)).size).toBe(1);
     expect(await citeFormerKey()).toBe(presentKey);
+  });
+});
+
+describe('the provenance of 1629db7b', () => {
+  it('keeps erased data from returning, and gives a resent event its id', async () => {
+    const { world, visit, titleOf } = await open('provenance-1629db7b');
+    expect((await visit('bob')).refusals).toEqual(['Superseded', 'Superseded']);
+    expect(await titleOf(plain, 'of ann')).toBeUndefined();
+    const reader = new ClientPage(world, 'cat');
+    const timeline = reader.front().room('team').timeline(notes);
+    timeline.subscribe(() => {});
+    await reader.lead();
+    await world.until(() => timeline.getSnapshot().messages.length > 0);
+    const [note, ...others] = timeline.getSnapshot().messages;
+    expect([note!.value, others]).toEqual(['kept', []]);
+    expect(Number(product.sharedIdOf(note!)!.split('@')[1])).toBeLessThan(note!.timestampMs);
+  });
+
+  it('lets an erasure find a row that has returned before it', async () => {
+    const { world, titleOf } = await open('provenance-1629db7b');
+    expect(await titleOf(plain, 'of eve')).toBe('dan');
+    await world.result(world.servers[0]!.server!.eraseAuthor('eve', { rows: { plain: 'erase' } }));
+    expect(await titleOf(plain, 'of eve')).toBeUndefined();
   });
 });

@@ -6,12 +6,13 @@
 import type { HeaderInput } from '@odradek/protocol';
 import { tableOfRecord } from '../../app/tables.ts';
 import { tableOfKey } from '../../queries/tables.ts';
-import { editOf } from '../../records/changes.ts';
+import { ID_HEADER, editOf } from '../../records/changes.ts';
 import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
+import { isEventErased } from '../log/lost-versions.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
 import {
   ServerOutdated,
@@ -22,9 +23,11 @@ import {
 } from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
+import { fateOfRow, isOfErasedEvent, warnOfDoubtfulRow } from './erased-writes.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
+import { provenIdOf } from './provenance.ts';
 import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -43,6 +46,9 @@ export interface Resent {
 }
 
 export const NO_RECORD: Outcome = { offset: -1 };
+
+const ID_LOST =
+  'a page has sent a lost event again whose former id no server has signed: it gets a new id, so replies do not find it';
 
 const superseded = (since: string): Refused => ({
   errorName: 'Superseded',
@@ -88,8 +94,18 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
   const notes = [textHeader(RESTORED_HEADER, String(acceptedMs))];
   if (write.target !== undefined) return noted(await decideChange(it, acceptedMs), notes);
   if (partition.hasRows) return noted(await decideRow(it, acceptedMs), notes);
-  if (typeof origin === 'number') notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
-  return withItsChange(it, noted(await it.authorize(), notes));
+  if (typeof origin === 'number') {
+    const first = { offset: origin, timestampMs: acceptedMs };
+    if (await isEventErased(sender.services.logs, write.topic, write.room, first))
+      return superseded('the event was erased');
+    notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
+  }
+  const id = provenIdOf(sender, write);
+  if (id !== undefined) notes.push(textHeader(ID_HEADER, id));
+  const verdict = await it.authorize();
+  if (id === undefined && 'headers' in verdict)
+    sender.services.warnings.warn(ID_LOST, { topic: write.topic, room: write.room });
+  return withItsChange(it, noted(verdict, notes));
 }
 
 /**
@@ -129,8 +145,12 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
     return removed.length > 0 ? NO_RECORD : it.authorize();
   // No write changes a hidden row, and its time is hidden, too.
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
+  // A superseded write has a fate, too, because the next one may have been written on it.
+  const fate = it.write.value === null ? 'clear' : await fateOfRow(it.sender, it.write, it.row);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
+  if (fate === 'erased') return superseded('an earlier author of the row was erased');
   const verdict = await it.authorize();
+  if (fate === 'doubtful' && 'headers' in verdict) warnOfDoubtfulRow(it.sender, it.write);
   if (verdict === KEY_OUTDATED) return verdict;
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.
@@ -173,6 +193,8 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
   );
   // The event was removed, or can never come back. Its page may have forgotten it because of this very removal.
   if (written !== undefined && (written !== 'passed' || value !== null)) return it.authorize();
+  if (value !== null && (await isOfErasedEvent(sender, write, name)))
+    return superseded('the event was erased');
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
   return noted(earlyMark(name, write), [textHeader(PROOF_HEADER, String(write.origin))]);

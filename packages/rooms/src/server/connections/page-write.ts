@@ -11,6 +11,7 @@ import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
+import { proofOfEvent, provenanceOfRow, splitProvenance } from '../admission/provenance.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
@@ -72,6 +73,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   readonly origin: SentWrite['origin'];
   /** Only a lost call gets the property. */
   declare readonly keysProof: string | undefined;
+  /** Only another lost write gets the property. */
+  declare readonly provenance: string | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -105,6 +108,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   #runner: CallRunner | undefined;
   #endReservation: (() => void) | undefined;
   #wasAsked = false;
+  /** The row on which it was last decided, or null if there was none. */
+  #replaced: Pick<LogRecord, 'acceptedMs' | 'author'> | null | undefined;
   #proofCount = 0;
 
   constructor(
@@ -135,6 +140,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.who = account.id;
     this.#owner = owner;
     this.#plan = plan!;
+    if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
+      [this.origin, this.provenance] = splitProvenance(this.origin);
     if (headers.length === 0) return;
     for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
     this.call = callOf(content);
@@ -170,6 +177,20 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (partition.hasRows && this.acceptedMs !== undefined) this.isUndone = true;
     if (this.isCancelled && !this.#mayBeInDatabase) this.refusal = CANCELLED;
     log.appender.submit(this);
+  }
+
+  /** What the page is to send as the `origin` if a restore loses the write. Undefined if it has that already. */
+  proofToKeep(offset: number, acceptedMs: number, logged: string | undefined): string | undefined {
+    const isPlain = this.call === undefined && this.target === undefined;
+    if (!isPlain || this.#partition === undefined) return logged;
+    const isLost = this.acceptedMs !== undefined;
+    if (!this.#partition.hasRows)
+      return isLost ? logged : proofOfEvent(this, this, offset, acceptedMs);
+    // A lost write keeps its first provenance, also with the proof of a new basis.
+    if (isLost) return logged && this.provenance ? `${logged}~${this.provenance}` : logged;
+    if (this.#replaced === undefined || this.value === null || this.#plan.table?.hasSets)
+      return logged;
+    return `${logged ?? offset}~${provenanceOfRow(this, this, this.#replaced)}`;
   }
 
   /** For a write that has been submitted. */
@@ -230,6 +251,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   decide(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
     this.#checkRate();
     this.#wasAsked = true;
+    this.#replaced = row ? { acceptedMs: row.acceptedMs, author: row.author } : null;
     this.#endReservation?.();
     const isResent = this.acceptedMs !== undefined || this.claim !== undefined;
     const repeatedMs = this.#repeatedMs();
