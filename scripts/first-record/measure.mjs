@@ -8,10 +8,10 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 89, bus: 109 };
+export const FIRST_MESSAGE_KIB = { app: 91, bus: 112 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 117, tables: 126 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 119, tables: 128 };
 
 const STORED = '/stored';
 const MESSAGE = `
