@@ -160,10 +160,14 @@ describe('after the outbox has forgotten an edit that the copy lacks, a timeline
   async function startEdited(beforeEdit?: (device: Device) => Promise<void>) {
     const device = await start(app);
     const { world, page, room } = device;
-    const late = { isOn: false, deliver: (): boolean => false };
+    const late = { isOn: false, isOnAtWrite: false, deliver: (): boolean => false };
     page.setOffline(true);
     page.onConnection = (connection) => {
-      late.deliver = holdMessages(connection, ({ type }) => late.isOn && type === 'records');
+      late.deliver = holdMessages(connection, ({ type }) => {
+        if (type === 'records')
+          late.isOn ||= late.isOnAtWrite && page.sent.at(-1)?.type === 'write';
+        return late.isOn && type === 'records';
+      });
     };
     await device.reconnect();
     const shown = await device.open();
@@ -208,6 +212,44 @@ describe('after the outbox has forgotten an edit that the copy lacks, a timeline
     device.page.setOffline(true);
     await device.close(device.shown);
     expect(renders(await device.open())).toEqual([]);
+  });
+
+  it.each(['before', 'after'])(
+    'that has opened beside another one %s that keeps the edit, too',
+    async (when) => {
+      const device = await startEdited();
+      if (when === 'after') await device.forget();
+      const second = await device.open(9);
+      if (when === 'before') await device.forget();
+      await device.close(device.shown);
+      while (device.late.deliver()) await device.world.wait(10);
+      expect(renders(second).join()).toMatch(/^(abcxD,)?abcD,abcE$/);
+    },
+  );
+
+  it('in a tab that has opened after the edit keeps it, too', async () => {
+    const device = await startEdited();
+    const second = watched(device.page.front().room(name).timeline(notes));
+    await device.world.wait(300);
+    await device.forget();
+    while (device.late.deliver()) await device.world.wait(10);
+    expect(renders(second).join()).toMatch(/abcxD,abcD,abcE$/);
+  });
+
+  it('keeps an edit that was sent again after a restore', async () => {
+    let restore!: () => Promise<void>;
+    const device = await startEdited(async ({ world }) => {
+      restore = await backUp(world);
+      await world.wait(3000);
+    });
+    device.page.setOffline(true);
+    await restore();
+    device.late.isOn = false;
+    device.late.isOnAtWrite = true;
+    await device.reconnect();
+    await device.forget();
+    while (device.late.deliver()) await device.world.wait(10);
+    expect(renders(device.shown).join()).toMatch(/,abcxd,abcxD,abcD,abcE$/);
   });
 
   it('lets go of the edit if a restore has lost it', async () => {

@@ -35,7 +35,7 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   #lacksNewer = false;
   /** The connection on which it was last live. A session of an earlier release names none, so each of its changes counts as a new one. */
   #liveAt = 0;
-  /** The last write that was accepted before that. If a live copy lacks such a write, a restore has lost it. */
+  /** The last write that was accepted when it learned of that. */
   #judgedSequence = 0;
 
   constructor(room: RoomContext, topic: AnyTopic, last: number, keep: number) {
@@ -83,9 +83,13 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
   /** An accepted edit or removal that the outbox has let go stays until the copy has it, because its event would go back. */
   protected override writesToShow(): Writes['lane'] {
     const writes = super.writesToShow();
-    for (const [{ write }, offset] of strippedWrites(this.store, this.room.mirror))
-      if (write.sequence > this.#judgedSequence && isChange(write))
-        writes.set(write.sequence, { ...write, outcome: { state: 'sent', offset } });
+    const { mirror } = this.room;
+    // A timeline that opens later learns of the change from the others.
+    for (const view of mirror.lanes.watchersOf(this.lane))
+      if (view instanceof TimelineStore)
+        for (const [{ write }, offset] of strippedWrites(view.store, mirror))
+          if (!this.#isJudged(write) && isChange(write))
+            writes.set(write.sequence, { ...write, outcome: { state: 'sent', offset } });
     return writes;
   }
 
@@ -142,6 +146,11 @@ export class TimelineStore<V> extends EventView<V, TimelineSnapshot<V>> implemen
     [this.#count, this.#answer] = [this.#last, undefined];
     this.#lacksNewer = false;
     this.#loads.check();
+  }
+
+  /** Whether the write was accepted before the copy became live. If the copy lacks such a write, a restore has lost it. */
+  #isJudged({ sequence, acceptedOn }: StoredWrite): boolean {
+    return acceptedOn ? acceptedOn < this.#liveAt : sequence <= this.#judgedSequence;
   }
 
   get #keep(): number {

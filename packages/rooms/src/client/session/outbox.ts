@@ -27,6 +27,8 @@ export interface OutboxOptions extends ChoreHost {
   readonly onTakenBack: (laneKey: string) => void;
   /** Whether an open copy still lacks the record of a sent write. */
   readonly isAwaited: (write: StoredWrite) => boolean;
+  /** The number of the present connection (`Stamp`). */
+  readonly connection: () => number;
   /** The space for accepted writes. */
   readonly keptBytes: number;
 }
@@ -76,6 +78,8 @@ export class Outbox {
   readonly #edited = new Set<number>();
   /** Writes that a front may have removed or cancelled. */
   readonly #doubted = new Set<number>();
+  /** By its outcome, the `acceptedOn` of each write that takes something back. */
+  readonly #acceptedOn = new WeakMap<WriteOutcome, number>();
   #cancelled: readonly number[] | undefined;
   #sequence: number;
 
@@ -263,8 +267,10 @@ export class Outbox {
     if (write === undefined) return;
     this.pending.delete(sequence);
     // A write that was sent again may have met a removal that has returned before it.
-    if (proof?.includes(':') || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null)
+    if (proof?.includes(':') || write.acceptedMs || decodeRecords(write.body!)[0]?.value === null) {
       this.onTakenBack(write);
+      this.#acceptedOn.set(outcome, this.#options.connection());
+    }
     const decided = Object.assign(
       {},
       write,
@@ -484,8 +490,12 @@ export class Outbox {
     return outcome.state === 'sent' ? this.receipts : this.#refused;
   }
 
-  #change(set: readonly StoredWrite[], removed: readonly number[]): WritesChange {
+  #change(writes: readonly StoredWrite[], removed: readonly number[]): WritesChange {
     const { writer } = this;
+    const set = writes.map((write) => {
+      const acceptedOn = this.#acceptedOn.get(write.outcome!);
+      return acceptedOn ? { ...write, acceptedOn } : write;
+    });
     return { type: 'writes', isFirst: false, writer, sequence: this.#sequence, set, removed };
   }
 }

@@ -130,6 +130,7 @@ export class RoomSession {
       },
       isAwaited: (write) => this.#rooms.awaits(write),
       onTakenBack: (key) => reviewer.request(key),
+      connection: () => this.#cache.stampAt(-1, 0).connection,
       keptBytes: copyBytes / 4,
     }));
     const sender: Sender = (this.#sender = new Sender(clock, outbox, server, (room) =>

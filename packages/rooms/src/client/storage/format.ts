@@ -126,6 +126,8 @@ export interface StoredWrite extends NewWrite {
   readonly outcome?: WriteOutcome | undefined;
   /** When the server has accepted it. A pending write that has this was lost by the server, and is sent again. */
   readonly acceptedMs?: number | undefined;
+  /** The number of the connection (`Stamp`) on which this session has had an edit or a removal accepted. Only fronts have it: it is not stored. */
+  readonly acceptedOn?: number;
   /** Set if it is a call that has run in a database. */
   readonly isOutside?: boolean | undefined;
   /** Set if the write is held, or was until its `Hold` ended. */
