@@ -95,6 +95,43 @@ describe.each(IMPORTS)('odradek/%s', (entry) => {
     expect(await site.stored(room)).toBe('left');
   });
 
+  it.each(['a later page', 'the same page', 'a page that was open before'])(
+    'sends an older write of the second store before a newer one, from %s',
+    async (sender) => {
+      const room = `${entry}-order-${sender.replaceAll(' ', '-')}`;
+      const write = (value: string) => `app.room.publish('tasks', { key: 'a', value: '${value}' })`;
+      await using context = await patientContext(browser);
+      const early = sender.endsWith('before') ? await open(context, 'ann', room) : undefined;
+      await writeInSecondStore(context, room, write('old'));
+      let tab = early ?? (await open(context, 'ann', room));
+      await tab.evaluate(`${write('new')}.then(() => {})`);
+      if (sender === 'a later page') await tab.close();
+      site.setOnline(true);
+      if (sender === 'a later page') tab = await open(context, 'ann', room);
+      await tab.evaluate('app.opened.resume(), app.opened.flush()');
+      expect((await site.broker.room(room).get('tasks', 'a'))?.value).toBe('new');
+    },
+  );
+
+  it('sends the writes of both stores in the order in which they were made', async () => {
+    const room = `${entry}-merged`;
+    await using context = await patientContext(browser);
+    const tab = await open(context, 'ann', room);
+    const guest = await open(context, undefined, room);
+    await statusOf(guest).toMatchObject({ connection: 'online' });
+    site.setOnline(false);
+    for (const each of [tab, guest]) await statusOf(each).toMatchObject({ connection: 'offline' });
+    for (const [at, each] of [tab, guest, guest, tab, guest, tab].entries()) {
+      await call(each, 'publish', String(at));
+      // Two writes of one millisecond have no order.
+      await each.waitForFunction(`Date.now() > ${await each.evaluate('Date.now()')}`);
+    }
+    await guest.close();
+    site.setOnline(true);
+    await tab.evaluate('app.opened.resume(), app.opened.flush()');
+    expect(await site.stored(room)).toBe('0,1,2,3,4,5');
+  });
+
   it('leaves the second store alone while another user is here', async () => {
     const room = `${entry}-other`;
     await using context = await patientContext(browser);
@@ -158,9 +195,39 @@ it('opens a second store that needs an answer of the server once that is reached
   await guest.close();
   const tab = await openWith(context, 'app', 'ann', 'answer', own);
   expect(await call(tab, 'signOut')).toEqual({ name: 'UnsentRecords', count: 1 });
+  await tab.evaluate(
+    `void app.opened.flush().then(() => (globalThis.flushed = app.opened.getSnapshot().connection))`,
+  );
+  // The count comes behind the look of `flush`.
+  await call(tab, 'signOut');
   site.setOnline(true);
   await tab.evaluate('app.opened.resume()');
-  await expect.poll(() => site.stored('answer')).toBe('left');
+  await expect.poll(() => tab.evaluate('globalThis.flushed')).toBe('online');
+  expect(await site.stored('answer')).toBe('left');
+});
+
+it('sends the records for `upstream` that reach a second store after an open bus has found it empty', async () => {
+  await using context = await patientContext(browser);
+  await using cluster = await startBroker({ port: 0, httpPort: 0 });
+  const tab = await openWith(context, 'bus', 'ann', 'late', {
+    upstream: `${cluster.url!.replace('http', 'ws')}/kafka`,
+  });
+  const guest = await openWith(context, 'bus', undefined, 'late', {
+    upstream: site.files.origin.replace('http', 'ws') + '/nothing',
+  });
+  await statusOf(guest).toMatchObject({ connection: 'online' });
+  await tab.evaluate('app.opened.flush()');
+  // This tab then has no session or broker of the second store any more.
+  await expect
+    .poll(() =>
+      tab.evaluate(`navigator.locks.query().then(({ held }) =>
+        held.filter(({ name }) => name.endsWith('/rooms')).length)`),
+    )
+    .toBe(2);
+  await guest.evaluate(`app.opened.publish('orders', { value: 1 }).then(() => {})`);
+  await guest.close();
+  await tab.evaluate('app.opened.flush()');
+  expect(await call(tab, 'signOut')).toEqual({ isErased: true });
 });
 
 it.each(['ann', undefined])(

@@ -17,7 +17,7 @@ export { OTHER_SUBJECT, OTHER_TOKEN, hasClaimsOf } from './session/own-token.ts'
 export type { Claim } from './session/own-app.ts';
 export { hasToken, madeAtOf } from './session/url-parameters.ts';
 export { RoomSession } from './session/session.ts';
-export type { SessionOptions } from './session/session.ts';
+export type { SendGate, SessionOptions } from './session/session.ts';
 export { MemoryStorage } from './storage/memory-storage.ts';
 export type * from './storage/storage.ts';
 export type { Release } from './front/publisher.ts';

@@ -21,7 +21,7 @@ export const countRoomsOf = async (storageName: string): Promise<Unsent[]> =>
 
 /** @param ofRooms - undefined if the bus has no rooms */
 export function readerOf({ upstream }: OpenBusOptions, ofRooms?: StoreReader): StoreReader {
-  // Only a running broker can count its outbox. To find work, each one is started once.
+  // Only a running broker can count its outbox. To find work, each one is started once, and again when the app asks for it.
   const started = new Set<string>();
   return {
     async hasWork(storageName) {
@@ -29,6 +29,7 @@ export function readerOf({ upstream }: OpenBusOptions, ofRooms?: StoreReader): S
       started.add(storageName);
       return (isNew && (await hasBroker(storageName))) || !!(await ofRooms?.hasWork(storageName));
     },
+    forget: () => started.clear(),
     count: async (storageName) =>
       (await hasBroker(storageName)) ? undefined : (ofRooms?.count ?? countRoomsOf)(storageName),
     isOfToken: async (storageName) => !!(await ofRooms?.isOfToken(storageName)),

@@ -211,7 +211,8 @@ export class TabBus extends LateBus {
     if (this.#rooms === undefined) this.#data.guard.check();
     for (const each of [uplink, ...Array.from(this.#further, (it) => it.broker?.uplink)])
       each?.sender.resume({ acceptCluster: options?.acceptCluster });
-    this.#rooms?.resume();
+    if (this.#rooms) this.#rooms.resume();
+    else void this.#data.further?.lookAgain();
   }
 
   /**
@@ -296,6 +297,8 @@ export class TabBus extends LateBus {
    *
    * @throws UnsentRecords when the outbox has more pending and refused records than `discardUnsent` allows. Nothing has
    * changed then.
+   * @throws ConnectionLost when the user has local topics, and the code that counts their records is neither
+   * loaded (see `preload`) nor reachable. `discardUnsent: true` needs no count.
    * @throws ClientClosed when the bus is closed because of another user, or is closed and cannot count the records
    *
    * @example
@@ -343,7 +346,7 @@ export class TabBus extends LateBus {
       load: () => this.preload(),
       whenQuiet: () =>
         isLate
-          ? pause(ROOMS_FIRST_MS).then(() => this.flush())
+          ? pause(ROOMS_FIRST_MS).then(() => this.#rooms?.front.flush())
           : Promise.allSettled([this.producer.flush(), ...this.#publishing]),
     });
   }

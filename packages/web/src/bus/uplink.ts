@@ -7,6 +7,7 @@ import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';
 import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import type { AppendOptions, Appended, BacklogSnapshot, Fate } from '@odradek/client/outbox';
+import { withoutQuery } from '@odradek/ports/errors';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { Listeners } from '../listeners.ts';
@@ -69,7 +70,7 @@ export class Uplink {
     if (address.path?.endsWith('/bus'))
       // oxlint-disable-next-line no-console -- it is for the developer
       console.warn(
-        `odradek: \`upstream\` speaks Kafka's protocol. For rooms, pass ${upstream} as \`rooms\`.`,
+        `odradek: \`upstream\` speaks Kafka's protocol. For rooms, pass ${withoutQuery(String(upstream))} as \`rooms\`.`,
       );
     const server = login
       ? new login.AuthenticatedCluster(host, { bootstrap, credentials })

@@ -29,6 +29,7 @@ import type { OpenRoomsOptions, PageSnapshot, Rooms } from './page-api.ts';
 import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
 import { SharedSession } from './shared-session.ts';
+import { StoreOrder } from './store-order.ts';
 import { countFilesOf, countWritesOf, readIn } from './unopened-store.ts';
 
 type Options = Omit<OpenRoomsOptions, 'storage'> & { readonly network?: BusNetwork };
@@ -129,6 +130,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
   readonly #storage: RoomStorage;
   readonly #cleanUps: ((() => unknown) | undefined)[];
   readonly #observe: SessionOptions['observe'];
+  readonly #order: StoreOrder;
   #lastWrites: LastWrites | undefined;
   #session: { close(isAbrupt: boolean): Promise<void> } | undefined;
   protected storageProblem: string | undefined;
@@ -216,7 +218,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       },
     });
     this.#confirmOnceOnline(claim);
-    this.#lookFurtherOnceOnline();
+    this.#order = new StoreOrder(this.front, data);
     this.#observe = observerOf(options.debug, this.front);
     this.front.subscribe(this.#status.changed);
     data.subscribe(this.#status.changed);
@@ -233,15 +235,17 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
 
   readonly room: Rooms['room'] = (name) => this.front.room(name);
   readonly onRefused: Rooms['onRefused'] = (listener) => this.front.onRefused(listener);
-  readonly flush: Rooms['flush'] = async (options) =>
-    void (await Promise.all([this.front.flush(options), this.#data.further?.flush(options)]));
+  readonly flush: Rooms['flush'] = async (options) => {
+    const isOffline = (): boolean => this.front.getSnapshot().connection !== 'online';
+    await Promise.all([this.front.flush(options), this.#data.further?.flush(options, isOffline)]);
+  };
   readonly signOut: Rooms['signOut'] = (options) => this.#data.signOut(options);
 
   /** An application calls this after a login, which may be that of another user. */
   readonly resume = (): void => {
     if (this.#closing === undefined) this.#data.guard.check();
     for (const front of [this.front, ...this.#further]) front.resume();
-    void this.#data.further?.look();
+    void this.#data.further?.lookAgain();
   };
 
   readonly close = (): Promise<void> => this.stop().finally(() => this.#data.guard.close());
@@ -260,7 +264,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const { front } = further;
     const stops = [front.subscribe(this.#status.changed), this.front.hearRefusalsOf(front)];
     this.#further.add(front);
-    further.#cleanUps.push(...stops, () => {
+    further.#cleanUps.push(...stops, this.#order.include(further.#order), () => {
       this.#further.delete(front);
       this.#status.changed();
     });
@@ -342,16 +346,6 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     });
   }
 
-  /** Another tab may have left writes in a further store, or that store may have needed a server's answer. */
-  #lookFurtherOnceOnline(): void {
-    let wasOnline = false;
-    this.front.subscribe(() => {
-      const isOnline = this.front.getSnapshot().connection === 'online';
-      if (isOnline && !wasOnline) void this.#data.further?.look();
-      wasOnline = isOnline;
-    });
-  }
-
   /** Closes the rooms if the storage that they have borrowed is that of another app. */
   async #giveBack(error: unknown): Promise<void> {
     if (this.#closing !== undefined) return;
@@ -388,6 +382,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       credentials: credentials && guard.credentials,
       user: isKnownByTokens() ? user : guard.user,
       observe: this.#observe,
+      gate: this.#order,
       onUser: ({ id }, isOwner) => {
         // A tab whose token was kept out of a storage must not name the storage's user.
         const refusal = guard.user === undefined && this.#keptOutBy;

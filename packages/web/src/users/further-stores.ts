@@ -4,6 +4,7 @@
  * *further stores*. This module opens those that have unsent records, so that these are sent.
  */
 import type { WaitOptions } from '@odradek/client';
+import { ClientClosed } from '@odradek/client/client-errors';
 import { abortable } from '@odradek/client/retry';
 import type { DataPart, Unsent } from './data-part.ts';
 import type { OpenedStore } from './open-store.ts';
@@ -19,6 +20,8 @@ export interface StoreClient {
 export interface StoreReader {
   /** Whether the store may have something that this page can send. */
   hasWork(storageName: string): Promise<boolean>;
+  /** Ends what `hasWork` has remembered to save time. */
+  forget?(): void;
   /** Undefined if only a client can count the unsent records. */
   count(storageName: string): Promise<Unsent[] | undefined>;
   /** Whether a store without a user was written with a token of this page's user. */
@@ -41,6 +44,10 @@ export class FurtherStores implements DataPart {
   readonly #clients = new Map<string, FurtherClient>();
   /** The stores whose failure has been reported. */
   readonly #failed = new Set<string>();
+  /** Why stores could not be opened at the last look. */
+  #errors: readonly unknown[] = [];
+  /** Those who wait for the end of a later look. */
+  readonly #onLooked: (() => void)[] = [];
   /** One change of the clients runs at a time. */
   #last: Promise<unknown> = Promise.resolve();
   /** The look that waits for its turn. */
@@ -60,18 +67,42 @@ export class FurtherStores implements DataPart {
   readonly look = (): Promise<void> =>
     (this.#nextLook ??= this.#inTurn(async () => {
       this.#nextLook = undefined;
+      const errors: unknown[] = [];
       for (const further of this.#guard.furtherStores) {
         const { storageName } = further.store;
         await this.#lookAt(further).catch((error: unknown) => {
           if (!this.#isStopped && !this.#failed.has(storageName)) this.#host.report(error);
           this.#failed.add(storageName);
+          errors.push(error);
         });
       }
+      this.#errors = errors;
+      if (errors.length > 0) this.#host.forget?.();
+      this.#wake();
     }));
 
-  async flush(options?: WaitOptions): Promise<void> {
+  /** As `look`, also for what a tab may have left in a store that was found empty. */
+  lookAgain(): Promise<void> {
+    this.#host.forget?.();
+    return this.look();
+  }
+
+  /**
+   * Rejects if a store cannot be opened.
+   *
+   * @param isOffline - a store may need a server's answer to open, so such a failure waits for the look after the next connection
+   */
+  async flush(options?: WaitOptions, isOffline = (): boolean => false): Promise<void> {
     if (this.#guard.furtherStores.length === 0) return;
-    await abortable(this.look(), options?.signal);
+    let mayWait = isOffline();
+    await abortable(this.lookAgain(), options?.signal);
+    while (this.#errors.length > 0) {
+      if (this.#isStopped) throw new ClientClosed('the client is closed');
+      if (!mayWait) throw this.#errors[0];
+      mayWait = isOffline();
+      const later = mayWait ? new Promise<void>((it) => this.#onLooked.push(it)) : this.look();
+      await abortable(later, options?.signal);
+    }
     const flushing = Array.from(this.#clients, ([storageName, client]) =>
       client.flush(options).catch((error: unknown) => {
         // Otherwise the client was closed because it has sent everything.
@@ -94,7 +125,12 @@ export class FurtherStores implements DataPart {
 
   stop(): Promise<unknown> {
     this.#isStopped = true;
+    this.#wake();
     return this.#inTurn(() => Promise.all([...this.#clients.keys()].map((it) => this.#close(it))));
+  }
+
+  #wake(): void {
+    for (const resolve of this.#onLooked.splice(0)) resolve();
   }
 
   #inTurn<T>(work: () => Promise<T>): Promise<T> {

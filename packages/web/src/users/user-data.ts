@@ -63,6 +63,8 @@ export class UserData {
   readonly subscribe = this.#listeners.add;
   /** Undefined if this is the data of a further store. */
   further: FurtherStores | undefined;
+  #onFurther!: (further: FurtherStores) => void;
+  readonly whenFurther = new Promise<FurtherStores>((resolve) => (this.#onFurther = resolve));
   #hasLeftovers = false;
   #erasing: Promise<SignedOut> | undefined;
 
@@ -98,6 +100,7 @@ export class UserData {
       },
     });
     this.parts.push(this.further);
+    this.#onFurther(this.further);
   }
 
   async unsent(): Promise<Unsent[]> {

@@ -155,6 +155,14 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.refusals.hear(other.#context.refusals);
   }
 
+  /** By room, when its first pending write was made. */
+  firstPendingTimes(): Map<string, number> {
+    const { mirror } = this.#context;
+    const first = mirror.firstPendingByRoom();
+    for (const [room, sequence] of first) first.set(room, mirror.get(sequence)!.timestampMs);
+    return first;
+  }
+
   flush(options?: WaitOptions): Promise<void> {
     return this.#context.publisher.flush(options);
   }

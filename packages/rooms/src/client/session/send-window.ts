@@ -20,14 +20,14 @@ const BACKLOG_SHARE = 1 / 2;
 /** Decides which writes one connection sends next: each room's in order, the rooms in turn, within the server's limits. */
 export class SendWindow {
   readonly #limits: PageLimits;
-  readonly #isHeld: (room: string) => boolean;
+  readonly #isHeld: (write: StoredWrite) => boolean;
   readonly #queues = new Map<string, RoomQueue>();
   /** The rooms that may be able to send, the next one first. */
   readonly #turns = new Set<RoomQueue>();
   readonly #unanswered = new Map<number, StoredWrite>();
   readonly #load: Load = { writes: 0, bytes: 0 };
 
-  constructor(limits: PageLimits, isHeld: (room: string) => boolean) {
+  constructor(limits: PageLimits, isHeld: (write: StoredWrite) => boolean) {
     this.#limits = limits;
     this.#isHeld = isHeld;
   }
@@ -49,10 +49,10 @@ export class SendWindow {
     this.#queues.get(room)?.unsent.set(sequence, undefined);
   }
 
-  /** The room may be able to send again. */
-  retry(room: string): void {
-    const queue = this.#queues.get(room);
-    if (queue !== undefined) this.#turns.add(queue);
+  /** The room may be able to send again. Without one, any room may. */
+  retry(room?: string): void {
+    const queues = room === undefined ? this.#queues.values() : [this.#queues.get(room)];
+    for (const queue of queues) if (queue !== undefined) this.#turns.add(queue);
   }
 
   /** The result counts as unanswered. */
@@ -63,7 +63,7 @@ export class SendWindow {
         write !== undefined &&
         this.#fits(queue, write, ROOM_SHARE) &&
         (queue.writes === 0 || this.#fits(this.#load, write, BACKLOG_SHARE)) &&
-        !this.#isHeld(queue.room);
+        !this.#isHeld(write);
       if (maySend && !this.#fits(this.#load, write, 1)) return undefined;
       this.#turns.delete(queue);
       if (!maySend) continue;

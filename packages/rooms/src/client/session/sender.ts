@@ -30,7 +30,7 @@ export class Sender {
   readonly #clock: Clock;
   readonly #outbox: Outbox;
   readonly #server: ServerLink;
-  readonly #isUnverified: (room: string) => boolean;
+  readonly #mustWait: (write: StoredWrite) => boolean;
   /** Writes that were stored during this session, and that it has not sent. */
   readonly #neverSent = new Set<number>();
   readonly #holds = new Map<string, number>();
@@ -41,9 +41,9 @@ export class Sender {
     clock: Clock,
     outbox: Outbox,
     server: ServerLink,
-    isUnverified: (room: string) => boolean,
+    mustWait: (write: StoredWrite) => boolean,
   ) {
-    this.#isUnverified = isUnverified;
+    this.#mustWait = mustWait;
     this.#clock = clock;
     this.#outbox = outbox;
     this.#server = server;
@@ -64,7 +64,7 @@ export class Sender {
   start(): void {
     this.#window = new SendWindow(
       this.#server.welcome!.limits,
-      (room) => this.#isUnverified(room) || this.#holds.has(room),
+      (write) => this.#mustWait(write) || this.#holds.has(write.room),
     );
     for (const { sequence, body } of this.#outbox.pending.values())
       if (this.#neverSent.has(sequence) && body && HAS_EVENT_KEY.test(utf8Decode(body)))
@@ -103,8 +103,8 @@ export class Sender {
     if (this.#window !== undefined) this.#enqueue(writes);
   }
 
-  /** The room may be able to send again. */
-  retry(room: string): void {
+  /** The room may be able to send again. Without one, any room may. */
+  retry(room?: string): void {
     this.#window?.retry(room);
     this.#pump();
   }

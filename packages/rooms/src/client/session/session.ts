@@ -8,7 +8,7 @@ import { Batcher, LINK_VERSION } from '../link.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import { FencedStorage } from '../storage/fenced-storage.ts';
 import type { Opened } from '../storage/fenced-storage.ts';
-import { copyKeyOf, writeHead } from '../storage/format.ts';
+import { copyKeyOf, writeHead, type StoredWrite } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { AddressCheck, type Addresses } from './address-check.ts';
 import { Checker } from './checker.ts';
@@ -24,6 +24,14 @@ import { RoomTable } from './room-table.ts';
 import { Sender } from './sender.ts';
 import { ServerLink } from './server-link.ts';
 import { Cache } from './cache.ts';
+
+/** Can make the writes of a room wait. */
+export interface SendGate {
+  /** Gets the next write of the room. */
+  holds(room: string, timestampMs: number): boolean;
+  /** Calls the listener when `holds` may have changed. Returns the function that ends this. */
+  subscribe(listener: () => void): () => void;
+}
 
 export interface SessionOptions extends Addresses {
   readonly clock: Clock;
@@ -44,6 +52,7 @@ export interface SessionOptions extends Addresses {
    * writes that are kept get a quarter as much.
    */
   readonly copyBytes?: number | undefined;
+  readonly gate?: SendGate;
   /** Called with each user whom a server has welcomed. Nothing is sent as a user who is not the owner. */
   readonly onUser?: (user: PublicUser, isOwner: boolean) => void | Promise<void>;
   /** The session has closed by itself, because another one has opened the storage, or the storage was cleared. */
@@ -74,6 +83,7 @@ export class RoomSession {
   readonly #fronts = new Set<Front>();
   readonly #delays = new Delays((message) => this.#broadcast(message));
   readonly #reportedAtMs = new Map<string, number>();
+  readonly #leaveGate: (() => void) | undefined;
   #user: PublicUser | undefined;
   #patterns: string | undefined;
   #connection: ConnectionStatus['connection'] = 'connecting';
@@ -133,9 +143,11 @@ export class RoomSession {
       connection: () => this.#cache.stampAt(-1, 0).connection,
       keptBytes: copyBytes / 4,
     }));
-    const sender: Sender = (this.#sender = new Sender(clock, outbox, server, (room) =>
-      this.#recovery.holds(room),
-    ));
+    // A lost write is older than all that the gate waits for.
+    const mustWait = ({ room, timestampMs, acceptedMs }: StoredWrite): boolean =>
+      this.#recovery.holds(room) || (!acceptedMs && !!options.gate?.holds(room, timestampMs));
+    const sender: Sender = (this.#sender = new Sender(clock, outbox, server, mustWait));
+    this.#leaveGate = options.gate?.subscribe(() => sender.retry());
     const cache = (this.#cache = new Cache(opened, host, copyBytes));
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
     const context = { clock, random, server, outbox, sender, cache, report };
@@ -185,6 +197,7 @@ export class RoomSession {
   }
 
   async #close(): Promise<void> {
+    this.#leaveGate?.();
     this.#server.close();
     for (const each of this.#whileOnline) each.stop();
     for (const front of this.#fronts) this.#detach(front);

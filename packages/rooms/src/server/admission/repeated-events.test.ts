@@ -24,6 +24,8 @@ function start(hiddenRows = 0) {
     },
   };
   const partition = {
+    isUpToDate: true,
+    sync: vi.fn<() => Promise<void>>(),
     ask: async (query: (it: typeof store) => unknown) => query(store),
     peek: vi.fn<(query: (it: typeof store) => unknown) => unknown>((query) => query(store)),
   };
@@ -64,6 +66,14 @@ it('vouches for no key while the state topic cannot be read', () => {
   expect(events.knowsAsUnchanged([keyOf(1, 1)])).toBe(true);
   partition.peek.mockReturnValue(undefined);
   expect(events.knowsAsUnchanged([keyOf(1, 1)])).toBe(false);
+});
+
+it('reads the notes of other servers first while it lags behind the state topic', async () => {
+  const { events, partition } = start();
+  partition.isUpToDate = false;
+  partition.sync.mockImplementation(() => events.remember([keyOf(1, 5)]));
+  expect(events.knowsAsUnchanged([keyOf(2, 5)])).toBe(false);
+  expect([...(await events.renamedAmong([keyOf(2, 5)])).keys()]).toEqual([keyOf(2, 5)]);
 });
 
 it('logs 10,000 calls in an hour, and warns of further ones', () => {

@@ -72,13 +72,16 @@ export class RepeatedEvents {
   }
 
   /** Those of the keys whose events have got other ones, each with the time of that. Fails while the state topic cannot be read. */
-  renamedAmong(keys: readonly string[]): Promise<Map<string, number>> {
-    return this.#host.logs.state.partition.ask((store) => renamedIn(store, keys));
+  async renamedAmong(keys: readonly string[]): Promise<Map<string, number>> {
+    const { partition } = this.#host.logs.state;
+    if (!partition.isUpToDate) await partition.sync();
+    return partition.ask((store) => renamedIn(store, keys));
   }
 
   /** True if `renamedAmong` would find none. */
   knowsAsUnchanged(keys: readonly string[]): boolean {
-    return this.#host.logs.state.partition.peek((store) => renamedIn(store, keys))?.size === 0;
+    const { partition } = this.#host.logs.state;
+    return partition.isUpToDate && partition.peek((store) => renamedIn(store, keys))?.size === 0;
   }
 }
 
