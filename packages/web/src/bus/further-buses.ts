@@ -21,15 +21,11 @@ export const countRoomsOf = async (storageName: string): Promise<Unsent[]> =>
 
 /** @param ofRooms - undefined if the bus has no rooms */
 export function readerOf({ upstream }: OpenBusOptions, ofRooms?: StoreReader): StoreReader {
-  // Only a running broker can count its outbox. To find work, each one is started once, and again when the app asks for it.
-  const started = new Set<string>();
   return {
-    async hasWork(storageName) {
-      const isNew = upstream !== undefined && !started.has(storageName);
-      started.add(storageName);
-      return (isNew && (await hasBroker(storageName))) || !!(await ofRooms?.hasWork(storageName));
-    },
-    forget: () => started.clear(),
+    // Only a running broker can count its outbox, so it has to be started to find work.
+    hasWork: async (storageName, isSeen) =>
+      (upstream !== undefined && !isSeen && (await hasBroker(storageName))) ||
+      !!(await ofRooms?.hasWork(storageName, isSeen)),
     count: async (storageName) =>
       (await hasBroker(storageName)) ? undefined : (ofRooms?.count ?? countRoomsOf)(storageName),
     isOfToken: async (storageName) => !!(await ofRooms?.isOfToken(storageName)),

@@ -42,6 +42,13 @@ it('stops waiting when another tab leads', async () => {
   await expect(tab.dial(ADDRESS)).rejects.toThrow('another tab leads now');
 });
 
+it('stops waiting for an election when it is closed', async () => {
+  const tab = new LeaderDial({ name: crypto.randomUUID(), clock: createBrowserClientHost().clock });
+  const dialing = tab.dial(ADDRESS);
+  tab.close();
+  await expect(dialing).rejects.toThrow('aborted');
+});
+
 it('stops waiting when the caller aborts', async () => {
   const { tab, asked } = start();
   const caller = new AbortController();

@@ -46,6 +46,7 @@ export class LeaderDial {
    * listener.
    */
   readonly subscribe = this.#listeners.add;
+  readonly #closing = new AbortController();
   #highestEpoch = 0;
   #epoch: number | undefined;
   #lastHeartbeatMs: number;
@@ -122,6 +123,7 @@ export class LeaderDial {
   close(): void {
     if (this.#timer !== undefined) this.#clock.clearTimeout(this.#timer);
     this.#end(() => true, 'this tab has closed its bus');
+    this.#closing.abort();
     this.#control.close();
     this.#leaving.abort();
   }
@@ -180,11 +182,12 @@ export class LeaderDial {
     let settle!: () => void;
     const found = new Promise<void>((resolve) => (settle = resolve));
     const unsubscribe = this.subscribe(() => (this.#epoch === undefined ? undefined : settle()));
-    signal?.addEventListener('abort', settle);
+    const signals = [signal, this.#closing.signal];
+    for (const each of signals) each?.addEventListener('abort', settle);
     await within(LEADER_WAIT_MS, found, () => {});
     unsubscribe();
-    signal?.removeEventListener('abort', settle);
-    if (signal?.aborted) throw aborted(signal);
+    for (const each of signals) each?.removeEventListener('abort', settle);
+    for (const each of signals) if (each?.aborted) throw aborted(each);
     if (this.#epoch !== undefined) return this.#epoch;
     throw new TransportError(`No tab leads: no leader has reported within ${LEADER_WAIT_MS} ms.`);
   }

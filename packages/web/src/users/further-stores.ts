@@ -18,10 +18,12 @@ export interface StoreClient {
 
 /** Looks into a store for which this tab has no client. */
 export interface StoreReader {
-  /** Whether the store may have something that this page can send. */
-  hasWork(storageName: string): Promise<boolean>;
-  /** Ends what `hasWork` has remembered to save time. */
-  forget?(): void;
+  /**
+   * Whether the store may have something that this page can send.
+   *
+   * @param isSeen - a look that is expensive need not be repeated then
+   */
+  hasWork(storageName: string, isSeen: boolean): Promise<boolean>;
   /** Undefined if only a client can count the unsent records. */
   count(storageName: string): Promise<Unsent[] | undefined>;
   /** Whether a store without a user was written with a token of this page's user. */
@@ -44,6 +46,10 @@ export class FurtherStores implements DataPart {
   readonly #clients = new Map<string, FurtherClient>();
   /** The stores whose failure has been reported. */
   readonly #failed = new Set<string>();
+  /** The stores that a look has opened, or has found empty. */
+  readonly #seen = new Set<string>();
+  /** Whether the next look begins without those. */
+  #isThorough = false;
   /** Why stores could not be opened at the last look. */
   #errors: readonly unknown[] = [];
   /** Those who wait for the end of a later look. */
@@ -67,23 +73,27 @@ export class FurtherStores implements DataPart {
   readonly look = (): Promise<void> =>
     (this.#nextLook ??= this.#inTurn(async () => {
       this.#nextLook = undefined;
+      if (this.#isThorough) this.#seen.clear();
+      this.#isThorough = false;
       const errors: unknown[] = [];
       for (const further of this.#guard.furtherStores) {
         const { storageName } = further.store;
-        await this.#lookAt(further).catch((error: unknown) => {
+        try {
+          await this.#lookAt(further);
+          if (further.store.user) this.#seen.add(storageName);
+        } catch (error) {
           if (!this.#isStopped && !this.#failed.has(storageName)) this.#host.report(error);
           this.#failed.add(storageName);
           errors.push(error);
-        });
+        }
       }
       this.#errors = errors;
-      if (errors.length > 0) this.#host.forget?.();
       this.#wake();
     }));
 
   /** As `look`, also for what a tab may have left in a store that was found empty. */
   lookAgain(): Promise<void> {
-    this.#host.forget?.();
+    this.#isThorough = true;
     return this.look();
   }
 
@@ -143,7 +153,7 @@ export class FurtherStores implements DataPart {
     const { storageName, user } = further.store;
     if (this.#clients.has(storageName)) return this.#closeIfEmpty(storageName);
     if (this.#isStopped || !(user ?? (await this.#host.isOfToken(storageName)))) return;
-    if (!(await this.#host.hasWork(storageName))) return;
+    if (!(await this.#host.hasWork(storageName, this.#seen.has(storageName)))) return;
     const client = await this.#host.open(further);
     this.#clients.set(storageName, client);
     // After a failure the client stays open, and reports what is wrong with it.
