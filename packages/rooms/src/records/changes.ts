@@ -33,6 +33,10 @@ export const sharedIdOf = (event: Pick<Content, 'headers'> & Position): string =
 export const idHeadersOf = ({ headers }: Pick<Content, 'headers'>): Content['headers'] =>
   headers.filter(({ key }) => key === ID_HEADER);
 
+/** A program may publish the headers of a message that it has received. These two are only true of that message. */
+export const withoutReceived = (headers: Content['headers']): Content['headers'] =>
+  headers.filter(({ key }) => key !== ID_HEADER && key !== EDITED_HEADER);
+
 /** A pending edit lacks the id of its event. */
 export const editedBy = <Event extends Content>(event: Event, edit: Content): Event => ({
   ...event,

@@ -51,6 +51,26 @@ describe('the shared id of a resent event', () => {
     expect(handled.at(-1)).toBe(`removed ${id}`);
   });
 
+  it('does not keep the message from being published again', async () => {
+    const { world, server, ann, bob, id, accepted, restore } = await startWithQuestion();
+    await restore();
+    await ann.comeBack();
+    await bob.comeBack();
+    const forward = async (): Promise<void> => {
+      const { value, headers } = bob.messages()[0]!;
+      await accepted(bob.room.publish(chat, { value, headers }));
+      await world.result(server().room(TRIP).publish(chat, { value, headers }));
+    };
+    await forward();
+    await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));
+    await forward();
+    await world.until(() => bob.messages().length === 5);
+    expect(bob.messages().map((it) => [sharedIdOf(it) === id, it.editedMs !== undefined])).toEqual([
+      [true, true],
+      ...Array.from({ length: 4 }, () => [false, false]),
+    ]);
+  });
+
   it('is given neither to another write nor to a copy of the event', async () => {
     const { world, open, restore, logged } = await startTrip();
     const connect = (user: string) => WirePage.open(world, user, { writer: 'w' });

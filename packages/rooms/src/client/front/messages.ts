@@ -6,7 +6,13 @@ import { toRecord } from '@odradek/client/outgoing';
 import { serdes } from '@odradek/client/serdes';
 import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/versions';
 import { utf8Encode } from '@odradek/protocol/utf8';
-import { EDITED_HEADER, REPLACES_HEADER, editOf, sharedIdOf } from '../../records/changes.ts';
+import {
+  EDITED_HEADER,
+  REPLACES_HEADER,
+  editOf,
+  sharedIdOf,
+  withoutReceived,
+} from '../../records/changes.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
 import { RESERVED_HEADERS, problemOfKey } from '../../records/keys.ts';
 import { joinFields } from '../../records/patch.ts';
@@ -93,7 +99,7 @@ export function encodeMessage(
   if (key !== null) key = checkedKey(topic, key);
   const encoding = toRecord(topic, { key, value, headers: given }, true);
   return whenKnown(encoding, (record) => {
-    const { headers = [] } = record;
+    const headers = withoutReceived(record.headers ?? []);
     if (headers.some((it) => it.key.startsWith(RESERVED_HEADERS) && it.key !== VERSION_HEADER))
       throw new RangeError(`the names of headers cannot begin with "${RESERVED_HEADERS}"`);
     const body = encodeContent({

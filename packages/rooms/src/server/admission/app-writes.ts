@@ -5,6 +5,7 @@ import type { AnyTopic } from '../../app/rules.ts';
 import { storingTopicOf } from '../../app/tables.ts';
 import { encodePatch } from '../../client/front/messages.ts';
 import { keyInTable } from '../../queries/tables.ts';
+import { withoutReceived } from '../../records/changes.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import { NO_HEADERS, type LogRecord } from '../log/log-record.ts';
 import type { Accepted, Refused } from '../log/writes/write.ts';
@@ -47,7 +48,7 @@ export function admitMessage(
       room,
       key,
       value: exact(topic, given, owned(topic, value)),
-      headers,
+      headers: headers.length === 0 ? headers : withoutReceived(headers),
     });
     return whenKnown(validated, (verdict) => {
       if ('reason' in verdict) return acceptedIn(verdict);

@@ -1,6 +1,6 @@
 /** Finds the writes of a page whose text was taken back since: its event was edited or removed, or its rows were deleted. */
 import type { Position } from '../../records/room-record.ts';
-import { EDITED_HEADER, ID_HEADER } from '../../records/changes.ts';
+import { withoutReceived } from '../../records/changes.ts';
 import { changeIn } from './change-marks.ts';
 import { currentEvent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
@@ -102,8 +102,7 @@ export class TakenBack {
       const now = offset === event && (await currentEvent(this.#partition, room, event));
       if (now) {
         // The page may have to send it again, and cannot write these headers.
-        const headers = now.headers.filter(({ key }) => key !== EDITED_HEADER && key !== ID_HEADER);
-        this.edited.push(now.with({ headers }));
+        this.edited.push(now.with({ headers: withoutReceived(now.headers) }));
         this.#editedBytes += now.sizeBytes;
       } else this.gone.add(offset);
     }
