@@ -71,6 +71,33 @@ describe('the shared id of a resent event', () => {
     ]);
   });
 
+  it('is not given to a write that has got its offset and has claimed its time', async () => {
+    const { world, open, ann, id, restore } = await startWithQuestion();
+    const [offset, acceptedMs] = id.split('@').map(Number);
+    const connect = () => WirePage.open(world, 'eve', { writer: 'w' });
+    await restore({ isOffsetTaken: false });
+    const first = await connect();
+    const sequence = first.write(TRIP, 'chat', 'false', { acceptedMs, isRepeated: true });
+    await first.answer(sequence);
+    const second = await connect();
+    const repeated = { sequence, isRepeated: true };
+    const answer = await second.answer(second.write(TRIP, 'chat', 'false', repeated));
+    if (answer.type !== 'written') throw new Error('the write is refused');
+    expect(answer).toMatchObject({ offset, acceptedMs });
+
+    await restore();
+    const third = await connect();
+    const claim = { ...repeated, acceptedMs, origin: answer.proof };
+    await third.answer(third.write(TRIP, 'chat', 'false', claim));
+    await ann.comeBack();
+    const bob = await open('bob');
+    await world.until(() => bob.messages().length > 0);
+    expect(bob.messages().map((it) => [it.author, sharedIdOf(it) === id])).toEqual([
+      ['eve', false],
+      ['ann', true],
+    ]);
+  });
+
   it('is given neither to another write nor to a copy of the event', async () => {
     const { world, open, restore, logged } = await startTrip();
     const connect = (user: string) => WirePage.open(world, user, { writer: 'w' });

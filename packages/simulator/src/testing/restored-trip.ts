@@ -59,11 +59,12 @@ export async function startTrip({ hasView = false } = {}) {
       if (outcome.state !== 'sent') throw new Error(`the write is ${outcome.state}`);
       await world.wait(1000);
     },
-    /** All pages are offline afterwards, and another record has the offset of the first lost message. */
-    async restore(): Promise<void> {
+    /** All pages are offline afterwards, and by default another record has the offset of the first lost message. */
+    async restore({ isOffsetTaken = true } = {}): Promise<void> {
       leave();
       await restoreLog();
-      await world.result(server().room('trip/2').publish(chat, { value: 'elsewhere' }));
+      if (isOffsetTaken)
+        await world.result(server().room('trip/2').publish(chat, { value: 'elsewhere' }));
     },
     async open(user: string) {
       const page = new ClientPage(world, user);

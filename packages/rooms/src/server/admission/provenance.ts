@@ -48,8 +48,8 @@ export const proofOfEvent = (
   prover: Prover,
   write: Name,
   offset: number,
-  acceptedMs: number,
-): string => `${offset}~${signed(prover, write, `${offset}@${acceptedMs}`)}`;
+  timestampMs: number,
+): string => `${offset}~${signed(prover, write, `${offset}@${timestampMs}`)}`;
 
 /**
  * The shared id that a lost event had. Only a repeated write is looked up in the log before it is decided, so any other

@@ -180,12 +180,19 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   /** What the page is to send as the `origin` if a restore loses the write. Undefined if it has that already. */
-  proofToKeep(offset: number, acceptedMs: number, logged: string | undefined): string | undefined {
+  proofToKeep(
+    offset: number,
+    timestampMs: number | undefined,
+    logged: string | undefined,
+  ): string | undefined {
     const isPlain = this.call === undefined && this.target === undefined;
     if (!isPlain || this.#partition === undefined) return logged;
     const isLost = this.acceptedMs !== undefined;
+    // The `acceptedMs` of a record may be a page's claim, and with its offset the id of an event that a restore has lost.
     if (!this.#partition.hasRows)
-      return isLost ? logged : proofOfEvent(this, this, offset, acceptedMs);
+      return isLost || timestampMs === undefined
+        ? logged
+        : proofOfEvent(this, this, offset, timestampMs);
     // A lost write keeps its first provenance, also with the proof of a new basis.
     if (isLost) return logged && this.provenance ? `${logged}~${this.provenance}` : logged;
     if (this.#replaced === undefined || this.value === null || this.#plan.table?.hasSets)

@@ -133,14 +133,14 @@ export class Lane {
 
   /** A record of this writer is in the log. Returns false if that shows that another server serves the writer, too. */
   landed(sequence: number, record: LogRecord): boolean {
-    const { offset, acceptedMs, mark, proof, result: value } = record;
+    const { offset, acceptedMs, timestampMs, mark, proof, result: value } = record;
     let write = this.first;
     while (write !== undefined && write.sequence !== sequence) write = write.next;
     if (write === undefined) return false;
     const wasFirst = write === this.first;
     write.pipeline = undefined;
     const refusal = mark === 'refused' ? (write.markedRefusal ?? REFUSED_EARLIER) : undefined;
-    this.end(write, refusal ?? { offset, acceptedMs, value, proof });
+    this.end(write, refusal ?? { offset, acceptedMs, timestampMs, value, proof });
     return wasFirst;
   }
 
@@ -321,6 +321,7 @@ export class Lane {
       return {
         offset: earlier.offset,
         acceptedMs: record?.acceptedMs,
+        timestampMs: record?.timestampMs,
         value: record?.result,
         proof: record?.proof,
       };

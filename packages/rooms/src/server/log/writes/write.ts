@@ -28,6 +28,7 @@ export type Outcome =
   | {
       readonly offset: number;
       readonly acceptedMs?: number | undefined;
+      readonly timestampMs?: number | undefined;
       readonly value?: unknown;
       readonly proof?: string | undefined;
     }
