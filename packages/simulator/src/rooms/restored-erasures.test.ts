@@ -1,8 +1,10 @@
 /** Tests that lost writes do not bring back what an erasure has taken, if the erasure is repeated after the restore. */
 import { describe, expect, it } from 'vitest';
-import { TRIP, chat, kids, startTrip } from '../testing/restored-trip.ts';
+import { TRIP, board, chat, kids, startTrip } from '../testing/restored-trip.ts';
+import { WirePage } from '../testing/wire-page.ts';
 
 const WARNING = 'check whether it has erased data';
+const DAY_MS = 86_400_000;
 const amy = (bus: number) => ({ key: 'amy', value: { medical: 'PRIVATE', bus } });
 
 describe.each([false, true])('a row of an erased author (view: %s)', (hasView) => {
@@ -59,7 +61,7 @@ describe.each([false, true])('a row of an erased author (view: %s)', (hasView) =
   it.each(['erase', 'keep'] as const)(
     'is found if it returns before the erasure (%s)',
     async (policy) => {
-      const { world, server, tea, accepted, restore, erase, rows } = await start();
+      const { world, server, tea, accepted, restore, erase, rows, logged } = await start();
       for (const bus of [2, 3]) await accepted(tea.room.publish(kids, amy(bus)));
       await restore();
       await tea.comeBack();
@@ -69,6 +71,7 @@ describe.each([false, true])('a row of an erased author (view: %s)', (hasView) =
       expect(await erase(policy)).toMatchObject({ isErased: true });
       expect(await rows()).toEqual(policy === 'keep' ? { amy: amy(3).value } : {});
       expect(await found()).toEqual([]);
+      expect(logged()).not.toContain(WARNING);
     },
   );
 
@@ -110,6 +113,27 @@ describe.each([false, true])('a row of an erased author (view: %s)', (hasView) =
     expect(logged()).toMatch(new RegExp(`${WARNING}.*amy`));
   });
 
+  it('is named for a week by an erasure that comes after such a write', async () => {
+    const { world, tea, open, accepted, leave, restore, erase, logged } = await start();
+    const bob = await open('bob');
+    await accepted(tea.room.publish(kids, amy(2)));
+    await accepted(bob.room.publish(kids, amy(3)));
+    for (const bus of [1, 2])
+      await accepted(bob.room.publish(kids, { key: 'ben', value: { bus } }));
+    await restore();
+    await bob.comeBack();
+    await tea.comeBack();
+    const named = () => logged().match(new RegExp(`${WARNING}.*`, 'g')) ?? [];
+    await erase('keep');
+    expect(named()).toEqual([]);
+    await erase();
+    expect(named()).toEqual([expect.stringContaining('amy')]);
+    leave();
+    for (const { time } of [...world.brokers, ...world.servers]) time.wallOffsetMs = 8 * DAY_MS;
+    await erase();
+    expect(named()).toHaveLength(1);
+  });
+
   it('does not return to a deleted room', async () => {
     const { world, server, ann, tea, accepted, restore, rows } = await start();
     await accepted(tea.room.publish(kids, amy(2)));
@@ -119,6 +143,39 @@ describe.each([false, true])('a row of an erased author (view: %s)', (hasView) =
     await ann.comeBack();
     expect(await rows()).toEqual({});
   });
+});
+
+it.each(['before', 'after'])(
+  'a row that was written on the version of a lost mutation is named, if it returns %s the erasure',
+  async (order) => {
+    const { world, server, open, accepted, restore, logged } = await startTrip();
+    const ann = await open('ann');
+    const tea = await open('tea');
+    await accepted(ann.room.publish(kids, amy(1)));
+    await accepted(tea.room.mutate(board));
+    await accepted(tea.room.publish(kids, amy(2)));
+    await restore();
+    if (order === 'before') await tea.comeBack();
+    await world.result(server().eraseAuthor('ann', { rows: { kids: 'erase' } }));
+    if (order === 'after') await tea.comeBack();
+    expect(logged()).toMatch(new RegExp(`${WARNING}.*amy`));
+  },
+);
+
+it('a write that only claims to be lost leaves no note', async () => {
+  const { world, open, accepted, countInFiles } = await startTrip();
+  const ann = await open('ann');
+  await accepted(ann.room.publish(kids, amy(1)));
+  const connect = () => WirePage.open(world, 'eve', { writer: 'w' });
+  const first = await connect();
+  const answer = await first.answer(first.write(TRIP, 'kids', {}, { key: 'amy' }));
+  if (answer.type !== 'written') throw new Error('the write is refused');
+  for (const [at, isRepeated] of [false, true, false, true].entries()) {
+    const page = await connect();
+    const claim = { sequence: answer.sequence, origin: answer.proof, acceptedMs: at + 1 };
+    await page.answer(page.write(TRIP, 'kids', {}, { ...claim, key: 'amy', isRepeated }));
+  }
+  expect(await countInFiles('former authors')).toBe(0);
 });
 
 describe('an erased event', () => {

@@ -1,5 +1,5 @@
 /** A room with messages and rows, whose server can be taken back to a backup of its start. */
-import { sharedIdOf, topic } from '@odradek/rooms';
+import { mutation, sharedIdOf, topic } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import type { RoomWrite } from '@odradek/rooms/client';
 import { backUp } from './backups.ts';
@@ -16,6 +16,11 @@ export const kids = topic<string, Record<string, unknown>>('kids', {
   partitions: 1,
 });
 
+export const board = mutation('board', {
+  topic: kids,
+  run: async (tx) => tx.set('amy', { ...(await tx.get('amy')), isOnBoard: true }),
+});
+
 export async function startTrip({ hasView = false } = {}) {
   /** The type and the shared id of each write that the handler has got. */
   const handled: string[] = [];
@@ -27,6 +32,7 @@ export async function startTrip({ hasView = false } = {}) {
       'trip/:id': {
         read: yes,
         write: { chat: yes, kids: yes },
+        mutations: [board],
         edit: { chat: yes },
         remove: { chat: yes },
         ...(hasView && { view: { kids: yes } }),
@@ -49,6 +55,13 @@ export async function startTrip({ hasView = false } = {}) {
       Object.fromEntries(
         (await world.result(server().room(TRIP).read(kids))).map((it) => [it.key, it.value]),
       ),
+    /** How often the broker's files have the text. */
+    async countInFiles(text: string): Promise<number> {
+      await world.wait(3000);
+      const files = [...world.brokers[0]!.disk.memory.files.values()];
+      const texts = files.map((file) => Buffer.from(file.read(0, file.sizeBytes)).toString());
+      return texts.join('\n').split(text).length - 1;
+    },
     logged: (): string =>
       world.trace
         .lastLines('s1')

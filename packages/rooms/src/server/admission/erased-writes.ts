@@ -1,5 +1,6 @@
 /** Finds the lost writes that an erasure would have taken if the restore had not lost them (log/lost-versions.ts). */
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import type { LogRecord, WriteName } from '../log/log-record.ts';
 import {
@@ -20,6 +21,7 @@ export type RowFate = 'erased' | 'doubtful' | 'clear';
 /** For a lost write of a row with a value. `row` is the present one. */
 export async function fateOfRow(
   sender: Prover & Changer,
+  partition: FollowedPartition,
   write: SentWrite,
   row: LogRecord | undefined,
 ): Promise<RowFate> {
@@ -33,18 +35,27 @@ export async function fateOfRow(
   if (replaced !== undefined) {
     const isBack =
       row?.acceptedMs === replaced.acceptedMs && authorTagOf(logs, row.author) === replaced.tag;
-    if (isBack) return 'clear';
+    // A lost mutation has run again, perhaps without the versions that it had first read.
+    if (isBack && !(row.group && row.acceptedMs < row.timestampMs)) return 'clear';
     const tag = authorTagOf(logs, sender.author);
     const earlier = await formerAuthorsOf(logs, topic, { room, key, ...replaced });
-    const others = [...new Set([replaced.tag, ...earlier])].filter((it) => it !== tag);
+    const authors = [...new Set([replaced.tag, ...earlier])];
     // A refused write needs the note, too, because the next one may have been written on it.
-    if (others.length > 0)
-      await noteFormerAuthors(logs, topic, { room, key, acceptedMs, tag }, others);
-    for (const other of others)
-      if (await areRowsErased(logs, place, other, acceptedMs)) return 'erased';
+    if (await isReallyLost(sender, partition, write))
+      await noteFormerAuthors(logs, topic, { room, key, acceptedMs, tag }, authors);
+    for (const author of authors)
+      if (await areRowsErased(logs, place, author, acceptedMs)) return 'erased';
   }
   return (await areRowsErased(logs, place, '', acceptedMs)) ? 'doubtful' : 'clear';
 }
+
+/** For a write with a valid provenance. Notes count against no quota, so a page's claim must not be enough for one. */
+const isReallyLost = async (
+  { writer }: Prover,
+  partition: FollowedPartition,
+  { room, sequence }: SentWrite,
+): Promise<boolean> =>
+  (await partition.ask(({ writes }) => writes.find(room, writer.key, sequence))) === undefined;
 
 /** The operator needs the name of each row, so this warning is never left out. */
 export function warnOfDoubtfulRow({ services }: Prover, { topic, room, key }: SentWrite): void {

@@ -146,7 +146,8 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   // No write changes a hidden row, and its time is hidden, too.
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   // A superseded write has a fate, too, because the next one may have been written on it.
-  const fate = it.write.value === null ? 'clear' : await fateOfRow(it.sender, it.write, it.row);
+  const fate =
+    it.write.value === null ? 'clear' : await fateOfRow(it.sender, it.partition, it.write, it.row);
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   if (fate === 'erased') return superseded('an earlier author of the row was erased');
   const verdict = await it.authorize();

@@ -9,6 +9,7 @@ import { RowPlan, type Policies } from './row-plan.ts';
 import { eraseSingle } from './single-records.ts';
 import { inSteps, visitAt } from './steps.ts';
 import { mayHaveLostVersions, surveyOf, type Survey } from './survey.ts';
+import { warnOfUnlinkedRows } from './unlinked-rows.ts';
 
 const SMALL_WRITES_PER_STEP = 500;
 
@@ -49,6 +50,8 @@ export async function erasePartition(
   const keys = new Map(Array.from(survey.rooms, ([room, found]) => [room, found.keys]));
   for (const [room, purged] of replaced.rooms)
     keys.set(room, new Set([...(keys.get(room) ?? []), ...purged.keys()]));
+  // A partition in which nothing was found gets no approval.
+  await warnOfUnlinkedRows(services, survey, request.policies);
   const isApproved = await request.approve({
     records: survey.records + replaced.records,
     lastOffset: survey.lastOffset,

@@ -170,7 +170,7 @@ async function addHistories(
     if (record.value === null) return applyTombstone(room, record, author);
     const isOld = !room.rows.has(record.key!) && record.timestampMs <= compactedUntilMs;
     const row = applyVersion(room, record, author);
-    if (isHeir(record)) {
+    if (record.author !== author && isHeir(record)) {
       row.authors.set(author, record.offset);
       row.isCopied = true;
     }

@@ -126,3 +126,27 @@ export async function heirsOf(
     heirs.push(...notes.map(jsonIn<VersionName>));
   return heirs;
 }
+
+/** The same for all authors, as far as they were noted since that time. A version is listed once for each of its former authors. */
+export async function recentHeirsOf(
+  logs: RoomLogs,
+  topic: string,
+  sinceMs: number,
+): Promise<VersionName[]> {
+  const { partition } = logs.state;
+  const prefix = heirsRoomOf(topic, '');
+  await partition.sync();
+  const names = await partition.ask(({ rooms }) => {
+    const found: string[] = [];
+    for (const name of rooms.names(prefix)) {
+      if (!name.startsWith(prefix)) break;
+      found.push(name);
+    }
+    return found;
+  });
+  const heirs: VersionName[] = [];
+  for (const name of names)
+    for await (const notes of rowsIn(partition, name))
+      heirs.push(...notes.filter((it) => it.timestampMs >= sinceMs).map(jsonIn<VersionName>));
+  return heirs;
+}
