@@ -179,6 +179,36 @@ it('a write that only claims to be lost leaves no note', async () => {
 });
 
 describe('an erased event', () => {
+  it.each(['eraseAuthor', 'erase'])('loses an edit that has returned before %s', async (how) => {
+    const { world, server, open, accepted, restore, events, countInFiles } = await startTrip();
+    const ann = await open('ann');
+    const tea = await open('tea');
+    for (const value of ['first', 'second']) await accepted(ann.room.publish(chat, { value }));
+    for (const [at, value] of ['PRIVATE', 'edited'].entries())
+      await accepted(tea.room.edit(chat, tea.messages()[at]!, value));
+    const [event] = await events();
+    await restore();
+    await tea.comeBack();
+    expect(await countInFiles('PRIVATE')).toBe(1);
+    if (how === 'erase') await world.result(server().room(TRIP).erase(chat, event!));
+    else await world.result(server().eraseAuthor('ann'));
+    expect(await countInFiles('PRIVATE')).toBe(0);
+    await ann.comeBack();
+    const left = how === 'erase' ? ['edited'] : [];
+    expect((await events()).map(({ value }) => value)).toEqual(left);
+  });
+
+  it('leaves no note if its room was deleted since', async () => {
+    const { world, server, events, countInFiles } = await startTrip();
+    const room = server().room(TRIP);
+    await world.result(room.publish(chat, { value: 'first' }));
+    const [event] = await events();
+    await world.wait(1000);
+    await world.result(room.delete());
+    expect(await world.result(room.erase(chat, event!))).toMatchObject({ isFound: false });
+    expect(await countInFiles('event erasures')).toBe(0);
+  });
+
   it.each(['eraseAuthor', 'erase'])('does not return after %s, nor does its edit', async (how) => {
     const { world, server, open, accepted, restore, events } = await startTrip();
     const ann = await open('ann');

@@ -198,7 +198,9 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
     return superseded('the event was erased');
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
-  return noted(earlyMark(name, write), [textHeader(PROOF_HEADER, String(write.origin))]);
+  return noted(earlyMark(name, write.target!.position, write), [
+    textHeader(PROOF_HEADER, String(write.origin)),
+  ]);
 }
 
 async function withItsChange(

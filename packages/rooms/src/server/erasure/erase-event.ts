@@ -1,9 +1,11 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
+import type { Position } from '../../records/room-record.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
-import { changeMark, eventNameIn } from '../log/change-marks.ts';
+import { changeMark, eventNamesIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { topicOfFailure } from '../log/handler-rows.ts';
+import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, firstPositionKeyOf, type LogRecord } from '../log/log-record.ts';
 import { noteEventErasure } from '../log/lost-versions.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
@@ -11,15 +13,20 @@ import type { RoomLog } from '../log/writes/appender.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import { eraseNotedFiles, noteFiles, type ErasedEvent } from './event-files.ts';
-import { erasesEvents, requestErasure } from './files.ts';
+import { NOBODY, erasesEvents, requestErasure } from './files.ts';
 import { hasHadFiles } from './postponed-files.ts';
 import { inSteps } from './steps.ts';
 import { eraseErrors } from './stored-errors.ts';
-import type { UnfinishedErasures } from './unfinished.ts';
+import type { EventErasure, UnfinishedErasures } from './unfinished.ts';
 
 export interface Erased {
   readonly isFound: boolean;
   readonly isErased: boolean;
+}
+
+interface Edits {
+  readonly offsets: ReadonlySet<number>;
+  readonly marks: readonly Accepted[];
 }
 
 /** @param unfinished - undefined if the erasure has its note already */
@@ -36,10 +43,9 @@ export async function eraseEvent(
     shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
   if (event === undefined) {
-    const { offset, timestampMs } = named;
-    // A restore may have lost the event, and then its page sends it again.
+    const { timestampMs } = named;
     if (timestampMs !== undefined)
-      await noteEventErasure(services.logs, name.topic, room, { offset, timestampMs });
+      await eraseLost(services, unfinished, log, { type: 'event', ...name, timestampMs });
     // An earlier attempt may have left only the files.
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
@@ -49,6 +55,35 @@ export async function eraseEvent(
   // With a time, the note cannot name another event that gets this offset after a restore.
   const { timestampMs = event.timestampMs } = named;
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
+}
+
+/** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */
+async function eraseLost(
+  services: Services,
+  unfinished: UnfinishedErasures | undefined,
+  log: RoomLog,
+  erasure: EventErasure & Position,
+): Promise<void> {
+  const { logs, serverWriter } = services;
+  const { partition } = log;
+  const { topic, room, offset, timestampMs } = erasure;
+  const position = { offset, timestampMs };
+  // The note stays for ever, and no page can bring back an event that has expired or whose room was deleted.
+  const isGone =
+    offset < partition.logStart || timestampMs <= ((await deletedMs(logs, erasure, NOBODY)) ?? -1);
+  if (!isGone) await noteEventErasure(logs, topic, room, position);
+  const edits = await partition.despiteDamage(() =>
+    editsNamed(partition, room, [claimOfEvent(position)]),
+  );
+  if (edits.marks.length === 0) return;
+  const work = async (): Promise<void> => {
+    if (await hasHadFiles(services)) await noteFiles(services, partition, erasure, edits.offsets);
+    await inSteps(edits.marks, (mark) =>
+      serverWriter.append(log, { room, key: null, author: null }, mark),
+    );
+    await requestErasure(partition.client.cluster, topic);
+  };
+  return unfinished === undefined ? work() : unfinished.during(erasure, work);
 }
 
 async function eraseFound(
@@ -106,21 +141,28 @@ async function removedEvent(
 }
 
 /** It includes the edits that an earlier call has erased, perhaps not on all replicas. */
-export async function editsOf(
+export const editsOf = (
   partition: FollowedPartition,
   { room, offset, writer, sequence }: LogRecord,
-): Promise<{ readonly offsets: ReadonlySet<number>; readonly marks: readonly Accepted[] }> {
-  const names = [
+): Promise<Edits> =>
+  editsNamed(partition, room, [
     String(offset),
     ...(writer === undefined ? [] : [claimOfEvent({ writer, sequence })]),
-  ];
+  ]);
+
+async function editsNamed(
+  partition: FollowedPartition,
+  room: string,
+  names: readonly string[],
+): Promise<Edits> {
   const offsets = new Set<number>();
   await partition.ask((store) => store.versions(room, names, (at) => offsets.add(at)));
   const marks: Accepted[] = [];
   await inSteps([...offsets], async (at) => {
     const edit = await recordOrTrace(partition, room, at);
     if (edit === undefined) return;
-    if (edit.value === null || names.includes(eventNameIn(edit) ?? '')) marks.push(purgeMark(edit));
+    if (edit.value === null || eventNamesIn(edit).some((it) => names.includes(it)))
+      marks.push(purgeMark(edit));
     else offsets.delete(at);
   });
   return { offsets, marks };

@@ -1,7 +1,7 @@
 /** The one place where a committed record gets its meaning for the state of its room. */
 import type { PartitionStore } from '../../store/partition-store.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
-import { changeIn, eventNameIn, ownerOf } from './change-marks.ts';
+import { changeIn, eventNamesIn, ownerOf } from './change-marks.ts';
 import { TRACES_KEY, traceIn } from './erased-events.ts';
 import { deletedEventKeyOf } from './event-endings.ts';
 import {
@@ -104,8 +104,7 @@ function rememberDeletedEvent(writes: RoomStore['writes'], { room, key, offset }
 function applyMark(state: RoomStore, mark: LogRecord, hasRows: boolean): void {
   const trace = traceIn(mark);
   if (trace !== undefined) return applyTrace(state, trace, mark.offset);
-  const event = eventNameIn(mark);
-  if (event !== undefined)
+  for (const event of eventNamesIn(mark))
     state.history.addVersions(state.rooms.getOrCreate(mark.room, mark.offset).key, event, [
       mark.offset,
     ]);

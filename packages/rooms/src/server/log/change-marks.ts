@@ -17,6 +17,8 @@ import { digestOf } from './write-digest.ts';
 const EVENT_AUTHOR_HEADER = 'odradek.event.author';
 /** `digestOf` the event, because a handler may get the change after retention or an erasure has taken the event. */
 const EVENT_ID_HEADER = 'odradek.event.id';
+/** In an edit that waits for its event (early-changes.ts): `OFFSET@TIMESTAMP` of the event, as the page has named it. */
+export const AWAITED_HEADER = 'odradek.event.position';
 /** Limits an erasure to the records below this offset. */
 const BEFORE_HEADER = 'odradek.before';
 /** `OFFSET|KEY`: the erasure also takes this row's records below the offset, whoever has written them. */
@@ -74,12 +76,14 @@ export function changeIn(record: LogRecord): Change | undefined {
   return parts ? { type, offset: Number(parts[1]), timestampMs: Number(parts[2]) } : undefined;
 }
 
-/** For a mark with a new value of an event: the name under which the store has the event's versions. */
-export function eventNameIn(mark: LogRecord): string | undefined {
+/** For a mark with a new value of an event: the names under which the store has the event's versions. */
+export function eventNamesIn(mark: LogRecord): string[] {
   const change = changeIn(mark);
-  if (change?.type === 'edited') return String(change.offset);
+  if (change?.type === 'edited') return [String(change.offset)];
   const awaited = mark.mark === 'early' && mark.value !== null && parseProof(mark.proof ?? '');
-  return awaited ? claimOfEvent(awaited) : undefined;
+  if (!awaited) return [];
+  const position = headerText(mark, AWAITED_HEADER);
+  return [claimOfEvent(awaited), ...(position === undefined ? [] : [position])];
 }
 
 /** Whose erasure removes the record from the files. */

@@ -4,19 +4,25 @@
  */
 import { REPLACES_HEADER, idHeadersOf } from '../../records/changes.ts';
 import { PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
-import type { Content } from '../../records/room-record.ts';
-import { changeMark } from './change-marks.ts';
+import type { Content, Position } from '../../records/room-record.ts';
+import { AWAITED_HEADER, changeMark } from './change-marks.ts';
 import { TRACES_KEY } from './erased-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
-import { PRECEDING_EVENT, earlyChangesKeyOf, textHeader } from './log-record.ts';
+import { PRECEDING_EVENT, claimOfEvent, earlyChangesKeyOf, textHeader } from './log-record.ts';
 import type { LogRecord, WriteName } from './log-record.ts';
 import { noteOf, type NamedWrite } from './writes/write-records.ts';
 import type { Accepted, Prepared } from './writes/write.ts';
 
-export function earlyMark({ writer }: WriteName, change: Omit<Content, 'key'>): Accepted {
+/** An erasure knows a lost event only by its `position`. */
+export function earlyMark(
+  { writer }: WriteName,
+  position: Position,
+  change: Omit<Content, 'key'>,
+): Accepted {
   const author = writer.slice(0, writer.lastIndexOf('|'));
   const { value, headers } = changeMark({ offset: -1, timestampMs: -1, author }, change);
-  return { mark: 'early', value, headers: headers.slice(1) };
+  const awaited = value === null ? [] : [textHeader(AWAITED_HEADER, claimOfEvent(position))];
+  return { mark: 'early', value, headers: [...headers.slice(1), ...awaited] };
 }
 
 /** The latest one that waits for the event. */
@@ -41,7 +47,7 @@ export function withEarlyChange(write: NamedWrite, event: Accepted, early: LogRe
   const writer = { id: early.writer!.slice(early.writer!.lastIndexOf('|') + 1) };
   const headers = [
     textHeader(REPLACES_HEADER, PRECEDING_EVENT),
-    ...early.headers,
+    ...early.headers.filter(({ key }) => key !== AWAITED_HEADER),
     ...idHeadersOf(event),
     textHeader(RESTORED_HEADER, String(early.acceptedMs)),
     textHeader(PROOF_HEADER, early.proof!),
