@@ -245,3 +245,19 @@ describe('the provenance of 1629db7b', () => {
     expect(await titleOf(plain, 'of eve')).toBeUndefined();
   });
 });
+
+it('an edit that waits for its event since bdd77d7c is erased by the position of the event', async () => {
+  const name = 'early-edits-bdd77d7c';
+  const { erased } = await storedData<{ readonly erased: { readonly offset: number } }>(name);
+  const { world, visit } = await open(name);
+  const isInFiles = (text: string): boolean =>
+    [...world.brokers[0]!.disk.memory.files.values()].some((file) =>
+      Buffer.from(file.read(0, file.sizeBytes)).includes(text),
+    );
+  const room = world.servers[0]!.server!.room('team');
+  expect(isInFiles('edit to erase')).toBe(true);
+  await world.result(room.erase(notes, erased));
+  await visit('ann');
+  expect(isInFiles('edit to erase')).toBe(false);
+  expect(await world.result(room.read(notes))).toMatchObject([{ value: 'edit to keep' }]);
+});

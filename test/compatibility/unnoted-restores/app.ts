@@ -18,6 +18,7 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
       team: {
         read: () => true,
         write: { tasks: () => true, plain: () => true, notes: () => true },
+        edit: { notes: () => true },
         mutations: [changeNothing],
         view: { tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat' },
       },

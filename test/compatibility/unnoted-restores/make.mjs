@@ -227,6 +227,21 @@ const FILLERS = {
     await world.result(server.room('team').erase(notes, erased));
     await visit(users.dan);
   },
+
+  /** The restore has lost both of Ann's notes. Only Bob has been back, with an edit of each. */
+  async 'early-edits'({ product, world, notes, open, accepted, restore, visit }) {
+    const ann = await open('ann');
+    const bob = await open('bob');
+    const timeline = product.watched(bob.room.timeline(notes));
+    for (const value of ['first', 'second']) await accepted(ann.room.publish(notes, { value }));
+    await world.until(() => timeline().messages.length === 2);
+    const [first, second] = timeline().messages;
+    await accepted(bob.room.edit(notes, first, 'edit to erase'));
+    await accepted(bob.room.edit(notes, second, 'edit to keep'));
+    await restore();
+    await visit(bob);
+    return { erased: { offset: first.offset, timestampMs: first.timestampMs } };
+  },
 };
 
 /** Ann's page never got the answer to a call, and has repeated it after a restore. So its event has got another key. */
