@@ -98,6 +98,32 @@ describe('the shared id of a resent event', () => {
     ]);
   });
 
+  it('is given to one new write of the same page, and only if the event is lost', async () => {
+    const { world, open, restore } = await startTrip();
+    const connect = (user: string) => WirePage.open(world, user, { writer: 'w' });
+    const first = await connect('ann');
+    const answer = await first.answer(first.write(TRIP, 'chat', 'first'));
+    if (answer.type !== 'written') throw new Error('the write is refused');
+    let { sequence } = answer;
+    const origin = `${answer.proof}~${sequence}`;
+    async function namedAfter(...writes: (readonly [user: string, value: string])[]) {
+      for (const [user, value] of writes) {
+        const page = await connect(user);
+        await page.answer(page.write(TRIP, 'chat', value, { origin, sequence: ++sequence }));
+      }
+      const bob = await open('bob');
+      await world.until(() => bob.messages().at(-1)?.value === writes.at(-1)![1]);
+      return bob
+        .messages()
+        .flatMap((it) => (origin.includes(`~${sharedIdOf(it)}_`) ? it.value : []));
+    }
+    expect(await namedAfter(['ann', 'too early'])).toEqual(['first']);
+    await restore();
+    expect(await namedAfter(['eve', 'of eve'], ['ann', 'again'], ['ann', 'copy'])).toEqual([
+      'again',
+    ]);
+  });
+
   it('is given neither to another write nor to a copy of the event', async () => {
     const { world, open, restore, logged } = await startTrip();
     const connect = (user: string) => WirePage.open(world, user, { writer: 'w' });

@@ -1,4 +1,5 @@
 /** Tests lost writes after a restore that has also brought back the earlier code. */
+import { sharedIdOf } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
 import { mutation, pendingWrites, table, topic } from '@odradek/rooms/strict';
@@ -19,7 +20,14 @@ function releaseOf(version: number) {
   const app = defineApp({
     topics,
     authenticate: (_, { token }) => ({ id: token! }),
-    rooms: { 'team/:id': { read: () => true, write, mutations: version > 1 ? [add] : [] } },
+    rooms: {
+      'team/:id': {
+        read: () => true,
+        write,
+        edit: { chat: () => true },
+        mutations: version > 1 ? [add] : [],
+      },
+    },
   });
   return { tasks, chat, polls, notes, add, app };
 }
@@ -59,4 +67,60 @@ it('a lost write of a later version is refused, and holds up no other', async ()
   await restart(newer.app);
   for (const write of refused)
     expect(await outcome(write.resend())).toMatchObject({ state: 'sent' });
+});
+
+/** A restore has lost Bob's question and his edit of it, and the earlier version has refused both. */
+async function startWithRefusedQuestion() {
+  const stage = await startAttachments(newer.app);
+  const { world, run, restart } = stage;
+  const restore = await backUp(world);
+  const page = new ClientPage(world, 'bob');
+  const front = page.front();
+  const room = front.room(ROOM);
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  const shown = watched(room.timeline(newer.chat));
+  await page.lead();
+  const state = async (write: Promise<RoomWrite>) =>
+    (await run((await run(write)).settled())).state;
+  await state(room.publish(newer.chat, { value: { text: 'Who drives?' } }));
+  await world.wait(100);
+  const question = shown().messages[0]!;
+  await state(room.edit(newer.chat, question, { text: 'Who flies?' }));
+  async function goBack(app = old.app): Promise<void> {
+    page.setOffline(true);
+    await restore();
+    await restart(app);
+    page.setOffline(false);
+    await world.wait(70_000);
+  }
+  await goBack();
+  await restart(newer.app);
+  const events = async () => {
+    await world.wait(5000);
+    return shown().messages.map((it) => [it.value, sharedIdOf(it) === sharedIdOf(question)]);
+  };
+  return { ...stage, page, refused, question, state, goBack, events };
+}
+
+it('`resend` gives a lost event its id back, so that edits and replies find it', async () => {
+  const { refused, state, goBack, events, restart } = await startWithRefusedQuestion();
+  const expected = [[{ text: 'Who flies?' }, true]];
+  expect(refused).toHaveLength(2);
+  for (const write of refused.splice(0)) expect(await state(write.resend())).toBe('sent');
+  expect(await events()).toEqual(expected);
+
+  await goBack(newer.app);
+  expect([await events(), refused]).toEqual([expected, []]);
+  await goBack();
+  await restart(newer.app);
+  for (const write of refused) expect(await state(write.resend())).toBe('sent');
+  expect(await events()).toEqual(expected);
+});
+
+it('`resend` makes a new event of a lost one that was erased', async () => {
+  const { world, run, refused, question, state, events } = await startWithRefusedQuestion();
+  await run(world.servers[0]!.server!.room(ROOM).erase(newer.chat, question));
+  expect(await state(refused[0]!.resend())).toBe('sent');
+  expect((await events()).map(([, hasId]) => hasId)).toEqual([false]);
 });

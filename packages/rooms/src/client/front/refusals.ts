@@ -43,6 +43,12 @@ type Occasion = 'fresh' | 'stored' | 'replay';
 /** A page that has just started gets this long to add its listeners. */
 const START_MS = 5_000;
 
+/** A lost event that was refused names its former write, so that it can get its former id (server/admission/provenance.ts). */
+function originOfResent({ origin, sequence }: StoredWrite): string | undefined {
+  const [, proof, former = sequence] = /^(\d+~\d+@[^~]+)(?:~(\d+))?$/.exec(`${origin}`) ?? [];
+  return proof && `${proof}~${former}`;
+}
+
 /** Tells each listener about each refused write once. Those of a room come in the order of the writes. */
 export class Refusals {
   #options: RefusalsOptions;
@@ -192,7 +198,7 @@ export class Refusals {
       isKept: () => this.#isKept(write),
       discard: async () => void (await publisher.replace(writer, sequence, [])),
       async resend() {
-        const again = { ...write, origin: undefined, timestampMs: clock.wallTimeMs() };
+        const again = { ...write, origin: originOfResent(write), timestampMs: clock.wallTimeMs() };
         const [resent] = (await publisher.replace(writer, sequence, [again])) ?? [];
         if (resent === undefined) throw new RangeError('the write was already discarded or resent');
         return resent;

@@ -11,7 +11,8 @@ import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../record
 import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
-import { claimOfEvent, textHeader, type LogRecord } from '../log/log-record.ts';
+import { eventAt } from '../log/identity.ts';
+import { claimOfEvent, firstPositionKeyOf, textHeader, type LogRecord } from '../log/log-record.ts';
 import { isEventErased } from '../log/lost-versions.ts';
 import type { GroupMember } from '../log/writes/record-group.ts';
 import {
@@ -30,7 +31,7 @@ import { provenTarget, type Prover } from './proofs.ts';
 import { provenIdOf } from './provenance.ts';
 import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
-import type { SentWrite } from './validate-form.ts';
+import type { FormerEvent, SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
 
 type Verdict = Accepted | Prepared | Outcome;
@@ -64,6 +65,7 @@ export const OF_LATER_VERSION: Refused = {
 /** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
 export function claimOfResent(sender: Changer & Prover, write: SentWrite): string | undefined {
   const { target, sequence, isRepeated, acceptedMs } = write;
+  if (write.formerEvent) return claimOfEvent(write.formerEvent);
   if (target === undefined)
     return isRepeated ? claimOfEvent({ writer: sender.writer.key, sequence }) : undefined;
   if (acceptedMs === undefined) return undefined;
@@ -71,7 +73,8 @@ export function claimOfResent(sender: Changer & Prover, write: SentWrite): strin
 }
 
 export async function decideResent(it: Resent): Promise<Verdict> {
-  const { acceptedMs } = it.write;
+  const { acceptedMs, formerEvent } = it.write;
+  if (formerEvent) return noted(await it.authorize(), await notesOfFormer(it, formerEvent));
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
   try {
@@ -82,6 +85,32 @@ export async function decideResent(it: Resent): Promise<Verdict> {
     if (error instanceof ServerOutdated) return OF_LATER_VERSION;
     throw error;
   }
+}
+
+/** They give a new write the id of a lost event. There are none if that event is back, or was deleted or erased. */
+async function notesOfFormer(
+  { sender, partition, write }: Resent,
+  { offset, timestampMs, sequence }: FormerEvent,
+): Promise<HeaderInput[]> {
+  const { logs } = sender.services;
+  const { topic, room } = write;
+  const first = { offset, timestampMs };
+  const isStored = await partition.ask(
+    ({ writes }) =>
+      typeof writes.find(room, sender.writer.key, sequence) === 'object' ||
+      typeof writes.find(room, firstPositionKeyOf(first), 0) === 'object',
+  );
+  const isTaken =
+    isStored ||
+    (await eventAt(partition, room, first)) !== undefined ||
+    timestampMs <= ((await deletedMs(logs, write, sender.author)) ?? -1) ||
+    (await isEventErased(logs, topic, room, first));
+  if (isTaken) return [];
+  return [
+    textHeader(RESTORED_HEADER, String(timestampMs)),
+    textHeader(FIRST_OFFSET_HEADER, String(offset)),
+    textHeader(ID_HEADER, `${offset}@${timestampMs}`),
+  ];
 }
 
 async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {

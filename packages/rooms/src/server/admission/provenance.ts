@@ -7,7 +7,7 @@ import type { LogRecord } from '../log/log-record.ts';
 import type { VersionName } from '../log/lost-versions.ts';
 import { authorTagOf, hexOfWord, secretHashOf } from '../log/secret-hashes.ts';
 import { isSameSignature, type Prover } from './proofs.ts';
-import type { SentWrite } from './validate-form.ts';
+import type { FormerEvent, SentWrite } from './validate-form.ts';
 
 type Name = Pick<SentWrite, 'topic' | 'room' | 'sequence' | 'key'>;
 
@@ -57,6 +57,22 @@ export const proofOfEvent = (
  */
 export const provenIdOf = (prover: Prover, write: SentWrite): string | undefined =>
   write.isRepeated ? signedText(prover, write) : undefined;
+
+/** Takes the `origin` of a new write, which is then `ORIGIN~PROVENANCE~SEQUENCE`. */
+export const namesFormerEvent = (origin: string): boolean => /^\d+~\d+@/.test(origin);
+
+/** Undefined unless the origin is signed for the same page. */
+export function formerEventOf(
+  prover: Prover,
+  { topic, room, key }: Name,
+  origin: string,
+): FormerEvent | undefined {
+  const parts = /^\d+~((\d{1,15})@([\d.]{1,24})_[^~]+)~(\d{1,15})$/.exec(origin);
+  if (parts === null) return undefined;
+  const [offset, timestampMs, sequence] = parts.slice(2).map(Number) as [number, number, number];
+  const expected = signed(prover, { topic, room, key, sequence }, `${offset}@${timestampMs}`);
+  return isSameSignature(expected, parts[1]!) ? { offset, timestampMs, sequence } : undefined;
+}
 
 /** Encrypts and decrypts 32 hexadecimal digits. */
 function ciphered({ services }: Prover, nonce: string, digits: string): string {

@@ -23,6 +23,11 @@ export interface Target {
   readonly own: { readonly writer: string; readonly sequence: number } | undefined;
 }
 
+/** A lost event that was refused, and that the app now sends as a new write. */
+export interface FormerEvent extends Position {
+  readonly sequence: number;
+}
+
 /** What a page has sent. */
 export type SentWrite = Omit<MessageOf<FromPage, 'write'>, 'type' | 'isCancelled'> &
   Content & {
@@ -30,6 +35,7 @@ export type SentWrite = Omit<MessageOf<FromPage, 'write'>, 'type' | 'isCancelled
     readonly target: Target | undefined;
     /** Of a lost write (provenance.ts). */
     readonly provenance?: string | undefined;
+    readonly formerEvent?: FormerEvent | undefined;
   };
 
 const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;

@@ -11,12 +11,23 @@ import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
 import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
-import { proofOfEvent, provenanceOfRow, splitProvenance } from '../admission/provenance.ts';
+import {
+  formerEventOf,
+  namesFormerEvent,
+  proofOfEvent,
+  provenanceOfRow,
+  splitProvenance,
+} from '../admission/provenance.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { UNDONE } from '../admission/mutations/undone-calls.ts';
-import { targetIn, type SentWrite, type Target } from '../admission/validate-form.ts';
+import {
+  targetIn,
+  type FormerEvent,
+  type SentWrite,
+  type Target,
+} from '../admission/validate-form.ts';
 import type { WritePlan } from '../admission/write-plan.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
@@ -75,6 +86,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   declare readonly keysProof: string | undefined;
   /** Only another lost write gets the property. */
   declare readonly provenance: string | undefined;
+  /** Only a new write of a lost event gets the property. */
+  declare readonly formerEvent: FormerEvent | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -142,6 +155,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.#plan = plan!;
     if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
       [this.origin, this.provenance] = splitProvenance(this.origin);
+    else if (!acceptedMs && typeof this.origin === 'string' && namesFormerEvent(this.origin)) {
+      if (!callOf(content) && !targetIn(content))
+        this.formerEvent = formerEventOf(this, this, this.origin);
+      this.origin = undefined;
+    }
     if (headers.length === 0) return;
     for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
     this.call = callOf(content);
@@ -165,7 +183,10 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
       this.#runner = mutation && new CallRunner(services, partition, mutation, call);
       this.scope = this.#runner?.scope ?? 'room';
     }
-    if (!partition.hasRows && (this.isRepeated || this.acceptedMs !== undefined))
+    if (
+      !partition.hasRows &&
+      (this.isRepeated || this.acceptedMs !== undefined || this.formerEvent)
+    )
       this.claim = claimOfResent(this, this);
     if (this.isRepeated && partition.hasRows && this.#mayLoseFields) this.leftOut = 'unknown';
     const mayPredateRestore =
@@ -182,12 +203,15 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   /** What the page is to send as the `origin` if a restore loses the write. Undefined if it has that already. */
   proofToKeep(
     offset: number,
-    timestampMs: number | undefined,
+    { timestampMs, acceptedMs }: Partial<Record<'timestampMs' | 'acceptedMs', number | undefined>>,
     logged: string | undefined,
   ): string | undefined {
     const isPlain = this.call === undefined && this.target === undefined;
     if (!isPlain || this.#partition === undefined) return logged;
     const isLost = this.acceptedMs !== undefined;
+    const { formerEvent: former } = this;
+    if (former !== undefined && former.timestampMs === acceptedMs)
+      return proofOfEvent(this, this, former.offset, acceptedMs);
     // The `acceptedMs` of a record may be a page's claim, and with its offset the id of an event that a restore has lost.
     if (!this.#partition.hasRows)
       return isLost || timestampMs === undefined

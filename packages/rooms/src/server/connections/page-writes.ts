@@ -146,8 +146,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
       if (lacksPublished) this.#tellPublishedLost(write);
       // The last record of a lost call may have the time of a later write.
       const acceptedMs = outcome.acceptedMs && (write.acceptedMs ?? outcome.acceptedMs);
-      const proof =
-        acceptedMs === undefined ? logged : write.proofToKeep(offset, outcome.timestampMs, logged);
+      const proof = acceptedMs === undefined ? logged : write.proofToKeep(offset, outcome, logged);
       const hasNotice = write.leftOut !== undefined && this.#tellLeftOut(write, write.leftOut);
       const isOutside = write.scope === 'outside' || undefined;
       output.send({ type: 'written', sequence, offset, acceptedMs, value, proof, isOutside });
