@@ -261,3 +261,17 @@ it('an edit that waits for its event since bdd77d7c is erased by the position of
   expect(isInFiles('edit to erase')).toBe(false);
   expect(await world.result(room.read(notes))).toMatchObject([{ value: 'edit to keep' }]);
 });
+
+it('a lost event that a page of da853e9c has resent gets its former id', async () => {
+  const { id } = await storedData<{ id: string }>('former-event-da853e9c');
+  const { world, visit } = await open('former-event-da853e9c');
+  expect(await visit('ann')).toEqual({ writes: 1, refusals: [] });
+  const reader = new ClientPage(world, 'cat');
+  const timeline = reader.front().room('team').timeline(notes);
+  timeline.subscribe(() => {});
+  await reader.lead();
+  await world.until(() => timeline.getSnapshot().messages.length > 0);
+  expect(timeline.getSnapshot().messages.map((it) => [it.value, product.sharedIdOf(it)])).toEqual([
+    ['lost', id],
+  ]);
+});

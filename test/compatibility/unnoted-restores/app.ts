@@ -11,20 +11,21 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
   const plain = topic<string, Row>('plain', { keep: 'latest', partitions: 1 });
   const notes = topic<string, string>('notes', { keep: 'forever', partitions: 1 });
   const changeNothing = mutation('changeNothing', { topic: plain, run() {} });
+  const rules = { takesNotes: true };
   const app = defineApp({
     topics: { tasks, plain, notes },
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: {
       team: {
         read: () => true,
-        write: { tasks: () => true, plain: () => true, notes: () => true },
+        write: { tasks: () => true, plain: () => true, notes: () => rules.takesNotes },
         edit: { notes: () => true },
         mutations: [changeNothing],
         view: { tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat' },
       },
     },
   });
-  return { app, tasks, plain, notes, changeNothing };
+  return { app, tasks, plain, notes, changeNothing, rules };
 }
 
 /** An app whose calls append events, and store the key of one. */

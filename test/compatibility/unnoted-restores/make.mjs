@@ -228,6 +228,23 @@ const FILLERS = {
     await visit(users.dan);
   },
 
+  /** A rule has refused Ann's lost note. She has called `resend()` while she was offline. */
+  async 'former-event'({ product, world, notes, rules, open, accepted, restore, visit }) {
+    const ann = await open('ann');
+    const refused = [];
+    ann.front.onRefused((write) => refused.push(write));
+    await accepted(ann.room.publish(notes, { value: 'lost' }));
+    const [{ offset, timestampMs }] = await world.result(
+      world.servers[0].server.room('team').read(notes),
+    );
+    await restore();
+    rules.takesNotes = false;
+    await visit(ann);
+    ann.page.setOffline(true);
+    await world.result(refused[0].resend());
+    return { id: product.rooms.sharedIdOf({ offset, timestampMs, headers: [] }) };
+  },
+
   /** The restore has lost both of Ann's notes. Only Bob has been back, with an edit of each. */
   async 'early-edits'({ product, world, notes, open, accepted, restore, visit }) {
     const ann = await open('ann');
