@@ -113,6 +113,26 @@ describe.each(IMPORTS)('odradek/%s', (entry) => {
     },
   );
 
+  it('waits for a second store whose session is late', async () => {
+    const room = `${entry}-late`;
+    const write = (value: string) => `app.room.publish('tasks', { key: 'a', value: '${value}' })`;
+    await using context = await patientContext(browser);
+    await writeInSecondStore(context, room, write('old'));
+    const earlier = await open(context, 'ann', room);
+    await earlier.evaluate(`${write('new')}.then(() => {})`);
+    await statusOf(earlier).toMatchObject({ pending: 2 });
+    const lobby = await earlier.evaluate(`navigator.locks.query().then(({ held }) =>
+      held.find(({ name }) => name.endsWith('/rooms') && name !== 'odradek/chat/rooms').name)`);
+    await earlier.close();
+    site.setOnline(true);
+    const tab = await site.visit(context, entry);
+    // This stands for a frozen tab that leads the store for longer than its opening waits.
+    await tab.evaluate(`new Promise((resolve) => navigator.locks.request('${lobby}', () =>
+      (resolve(), new Promise((release) => setTimeout(release, 2500)))))`);
+    await tab.evaluate(`app.open('ann', '${room}').then(() => app.opened.flush())`);
+    expect((await site.broker.room(room).get('tasks', 'a'))?.value).toBe('new');
+  });
+
   it('sends the writes of both stores in the order in which they were made', async () => {
     const room = `${entry}-merged`;
     await using context = await patientContext(browser);
@@ -164,6 +184,34 @@ async function openWith(
   await tab.evaluate(`app.open(${JSON.stringify(user)}, '${room}', ${JSON.stringify(options)})`);
   return tab;
 }
+
+it('lets no store wait for a cancelled write that a fast clock has dated', async () => {
+  await using context = await patientContext(browser);
+  const open = (user?: string) => openWith(context, 'app', user, 'clock', {});
+  const tab = await open('ann');
+  const guest = await open();
+  await statusOf(guest).toMatchObject({ connection: 'online' });
+  site.setOnline(false);
+  for (const each of [tab, guest]) await statusOf(each).toMatchObject({ connection: 'offline' });
+  for (const [each, value, aheadMs] of [
+    [tab, 'x', 60_000],
+    [tab, 'a', 0],
+    [guest, 'b', 30_000],
+  ] as const)
+    await each.evaluate(`{
+      const { now } = Date;
+      Date.now = () => now() + ${aheadMs};
+      app.publish('${value}').then(() => void (Date.now = now));
+    }`);
+  for (const each of [tab, guest]) await each.close();
+  const later = await open('ann');
+  await later.evaluate(
+    `app.opened.front.outbox.pending('clock').then(([[, first]]) => void first.cancel())`,
+  );
+  site.setOnline(true);
+  await later.evaluate('app.opened.resume(), app.opened.flush()');
+  expect(await site.stored('clock')).toBe('a,b');
+});
 
 it("does not take a guest's writes for those of a user whose token has no subject", async () => {
   await using context = await patientContext(browser);

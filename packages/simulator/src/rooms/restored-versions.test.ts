@@ -25,6 +25,7 @@ function releaseOf(version: number) {
         read: () => true,
         write,
         edit: { chat: () => true },
+        remove: { chat: () => true },
         mutations: version > 1 ? [add] : [],
       },
     },
@@ -123,4 +124,45 @@ it('`resend` makes a new event of a lost one that was erased', async () => {
   await run(world.servers[0]!.server!.room(ROOM).erase(newer.chat, question));
   expect(await state(refused[0]!.resend())).toBe('sent');
   expect((await events()).map(([, hasId]) => hasId)).toEqual([false]);
+});
+
+it('a removal that has returned before its event applies after `resend`, and after a further restore', async () => {
+  const { world, run, restart } = await startAttachments(newer.app);
+  const restore = await backUp(world);
+  async function open(user: string) {
+    const page = new ClientPage(world, user);
+    const room = page.front().room(ROOM);
+    const refused: RefusedWrite[] = [];
+    room.onRefused((write) => refused.push(write));
+    const shown = watched(room.timeline(newer.chat));
+    await page.lead();
+    await world.wait(5000);
+    return { page, room, refused, shown };
+  }
+  const ann = await open('ann');
+  const bob = await open('bob');
+  await run(ann.room.publish(newer.chat, { value: {} }));
+  await world.wait(500);
+  // Her page would forget the event if it heard of the removal.
+  ann.page.setOffline(true);
+  await run(bob.room.remove(newer.chat, bob.shown().messages[0]!));
+  await world.wait(500);
+  async function goBack(app: typeof old.app): Promise<void> {
+    for (const { page } of [ann, bob]) page.setOffline(true);
+    await restore();
+    await restart(app);
+    for (const { page } of [bob, ann]) {
+      page.setOffline(false);
+      await world.wait(70_000);
+    }
+  }
+  await goBack(old.app);
+  await restart(newer.app);
+  const resent = await run(ann.refused[0]!.resend());
+  await run(resent.settled());
+  ann.page.setOffline(true);
+  expect((await open('cat')).shown()).toMatchObject({ isReady: true, messages: [] });
+  await goBack(newer.app);
+  expect((await open('dan')).shown()).toMatchObject({ isReady: true, messages: [] });
+  expect([ann.refused.length, bob.refused]).toEqual([1, []]);
 });

@@ -50,7 +50,7 @@ export class StoreOrder implements SendGate {
     return [...this.#all].some((other) => {
       if (other === this || !(isPatient || other.#wait)) return false;
       other.#firstTimes ??= other.#front.firstPendingTimes();
-      return other.#firstTimes.get(room)! < timestampMs;
+      return other.#firstTimes ? other.#firstTimes.get(room)! < timestampMs : isPatient;
     });
   }
 

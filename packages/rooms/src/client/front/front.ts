@@ -155,9 +155,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.refusals.hear(other.#context.refusals);
   }
 
-  /** By room, when its first pending write was made. */
-  firstPendingTimes(): Map<string, number> {
+  /** By room, when its first pending write was made. Undefined until a session has told the outbox. */
+  firstPendingTimes(): Map<string, number> | undefined {
     const { mirror } = this.#context;
+    if (!mirror.hasHeard) return undefined;
     const first = mirror.firstPendingByRoom();
     for (const [room, sequence] of first) first.set(room, mirror.get(sequence)!.timestampMs);
     return first;

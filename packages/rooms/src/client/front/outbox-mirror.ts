@@ -34,6 +34,8 @@ const CLEARED: WriteOutcome = {
 export class OutboxMirror {
   writer: string | undefined;
   readonly refused = new Map<number, StoredWrite>();
+  /** Whether a session has told it the outbox. */
+  hasHeard = false;
   delays: readonly Delay[] = [];
   readonly lanes = new Lanes();
   readonly unstored = new UnstoredWrites(this.lanes);
@@ -116,6 +118,7 @@ export class OutboxMirror {
       this.#remove(gone, cancelled?.includes(gone) ? CANCELLED : 'unknown');
     }
     this.#sequence = sequence;
+    this.hasHeard = true;
     this.#changed();
   }
 

@@ -132,7 +132,10 @@ export class RoomSession {
         addresses.added(writes);
         sender.added(writes);
       },
-      onCancelled: (write) => sender.cancelled(write),
+      onCancelled: (write) => {
+        sender.cancelled(write);
+        sender.retry(write.room);
+      },
       onRevived: (writes) => sender.revived(writes),
       onSent: () => {
         if (this.#closing === undefined) this.#rooms.sweepSoon();
@@ -143,9 +146,12 @@ export class RoomSession {
       connection: () => this.#cache.stampAt(-1, 0).connection,
       keptBytes: copyBytes / 4,
     }));
-    // A lost write is older than all that the gate waits for.
-    const mustWait = ({ room, timestampMs, acceptedMs }: StoredWrite): boolean =>
-      this.#recovery.holds(room) || (!acceptedMs && !!options.gate?.holds(room, timestampMs));
+    // Other stores do not wait for lost or cancelled writes. If these waited, two stores could wait for each other.
+    const mustWait = ({ room, sequence, timestampMs, acceptedMs }: StoredWrite): boolean =>
+      this.#recovery.holds(room) ||
+      (!acceptedMs &&
+        !!options.gate?.holds(room, timestampMs) &&
+        !outbox.pending.get(sequence)?.isCancelled);
     const sender: Sender = (this.#sender = new Sender(clock, outbox, server, mustWait));
     this.#leaveGate = options.gate?.subscribe(() => sender.retry());
     const cache = (this.#cache = new Cache(opened, host, copyBytes));

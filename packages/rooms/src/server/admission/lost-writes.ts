@@ -28,7 +28,7 @@ import { fateOfRow, isOfErasedEvent, warnOfDoubtfulRow } from './erased-writes.t
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
-import { provenIdOf } from './provenance.ts';
+import { provenEventOf } from './provenance.ts';
 import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
 import type { FormerEvent, SentWrite } from './validate-form.ts';
@@ -65,16 +65,25 @@ export const OF_LATER_VERSION: Refused = {
 /** In a topic of events: a resent event and its lost changes are decided in turn. Undefined for other writes. */
 export function claimOfResent(sender: Changer & Prover, write: SentWrite): string | undefined {
   const { target, sequence, isRepeated, acceptedMs } = write;
-  if (write.formerEvent) return claimOfEvent(write.formerEvent);
-  if (target === undefined)
-    return isRepeated ? claimOfEvent({ writer: sender.writer.key, sequence }) : undefined;
+  if (target === undefined) {
+    const former = write.formerEvent ?? provenEventOf(sender, write);
+    // Most changes name the first write of their event.
+    const first = former?.sequences.at(-1) ?? (isRepeated ? sequence : undefined);
+    return first === undefined
+      ? undefined
+      : claimOfEvent({ writer: sender.writer.key, sequence: first });
+  }
   if (acceptedMs === undefined) return undefined;
   return claimOfEvent(targetWriteOf(sender.author, write) ?? target.position);
 }
 
 export async function decideResent(it: Resent): Promise<Verdict> {
   const { acceptedMs, formerEvent } = it.write;
-  if (formerEvent) return noted(await it.authorize(), await notesOfFormer(it, formerEvent));
+  if (formerEvent) {
+    const verdict = await it.authorize();
+    const notes = await notesOfFormer(it, formerEvent);
+    return withItsChange(it, noted(verdict, notes), notes.length > 0 ? formerEvent : undefined);
+  }
   // The page has not heard that its event was accepted, but others may have changed it all the same.
   if (acceptedMs === undefined) return withItsChange(it, await it.authorize());
   try {
@@ -90,14 +99,14 @@ export async function decideResent(it: Resent): Promise<Verdict> {
 /** They give a new write the id of a lost event. There are none if that event is back, or was deleted or erased. */
 async function notesOfFormer(
   { sender, partition, write }: Resent,
-  { offset, timestampMs, sequence }: FormerEvent,
+  { offset, timestampMs, sequences }: FormerEvent,
 ): Promise<HeaderInput[]> {
   const { logs } = sender.services;
   const { topic, room } = write;
   const first = { offset, timestampMs };
   const isStored = await partition.ask(
     ({ writes }) =>
-      typeof writes.find(room, sender.writer.key, sequence) === 'object' ||
+      sequences.some((it) => typeof writes.find(room, sender.writer.key, it) === 'object') ||
       typeof writes.find(room, firstPositionKeyOf(first), 0) === 'object',
   );
   const isTaken =
@@ -129,12 +138,12 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
       return superseded('the event was erased');
     notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
   }
-  const id = provenIdOf(sender, write);
-  if (id !== undefined) notes.push(textHeader(ID_HEADER, id));
+  const proven = provenEventOf(sender, write);
+  if (proven !== undefined) notes.push(textHeader(ID_HEADER, claimOfEvent(proven)));
   const verdict = await it.authorize();
-  if (id === undefined && 'headers' in verdict)
+  if (proven === undefined && 'headers' in verdict)
     sender.services.warnings.warn(ID_LOST, { topic: write.topic, room: write.room });
-  return withItsChange(it, noted(verdict, notes));
+  return withItsChange(it, noted(verdict, notes), proven);
 }
 
 /**
@@ -235,10 +244,16 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
 async function withItsChange(
   { sender, partition, write }: Resent,
   event: Verdict,
+  former?: FormerEvent,
 ): Promise<Verdict> {
   if (!('headers' in event)) return event;
   const { room, key, sequence } = write;
   const { writer, author } = sender;
-  const change = await earlyChangeOf(partition, room, { writer: writer.key, sequence });
+  let change: LogRecord | undefined;
+  for (const each of [sequence, ...(former?.sequences ?? [])]) {
+    const found = await earlyChangeOf(partition, room, { writer: writer.key, sequence: each });
+    // A removal outlasts every edit, and else the change of the later write is the later one.
+    if (change === undefined || found?.value === null) change = found;
+  }
   return change ? withEarlyChange({ room, key, sequence, writer, author }, event, change) : event;
 }

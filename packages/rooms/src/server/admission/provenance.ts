@@ -11,6 +11,8 @@ import type { FormerEvent, SentWrite } from './validate-form.ts';
 
 type Name = Pick<SentWrite, 'topic' | 'room' | 'sequence' | 'key'>;
 
+/** It takes a restore, a refusal and a call of `resend` to add one. */
+const SEQUENCES_MAX = 8;
 const DIGITS = 16;
 const NOTHING: string = '0'.repeat(2 * DIGITS);
 
@@ -31,7 +33,10 @@ const signed = (prover: Prover, write: Name, text: string): string =>
   `${text}_${signatureOf(prover, write, text)}`;
 
 /** Undefined unless a server of this app has signed it for this write. */
-function signedText(prover: Prover, write: SentWrite): string | undefined {
+function signedText(
+  prover: Prover,
+  write: Name & Pick<SentWrite, 'provenance'>,
+): string | undefined {
   const { provenance = '' } = write;
   const text = provenance.slice(0, provenance.lastIndexOf('_'));
   return isSameSignature(signed(prover, write, text), provenance) ? text : undefined;
@@ -44,19 +49,29 @@ export function splitProvenance(given: string): [origin: string | number, proven
   return [/^\d{1,15}$/.test(origin) ? Number(origin) : origin, provenance!];
 }
 
-export const proofOfEvent = (
+/** The signed text is the event's id, followed by its former sequence numbers. */
+export function proofOfEvent(
   prover: Prover,
   write: Name,
-  offset: number,
-  timestampMs: number,
-): string => `${offset}~${signed(prover, write, `${offset}@${timestampMs}`)}`;
+  { offset, timestampMs, sequences }: FormerEvent,
+): string {
+  const text = [`${offset}@${timestampMs}`, ...sequences.slice(0, SEQUENCES_MAX)].join('-');
+  return `${offset}~${signed(prover, write, text)}`;
+}
+
+function eventIn(text: string): FormerEvent {
+  const [offset, timestampMs, ...sequences] = text.split(/[@-]/).map(Number);
+  return { offset: offset!, timestampMs: timestampMs!, sequences };
+}
 
 /**
- * The shared id that a lost event had. Only a repeated write is looked up in the log before it is decided, so any other
+ * The position that a lost event had at first. Only a repeated write is looked up in the log before it is decided, so any other
  * could be the copy of an event that is there.
  */
-export const provenIdOf = (prover: Prover, write: SentWrite): string | undefined =>
-  write.isRepeated ? signedText(prover, write) : undefined;
+export function provenEventOf(prover: Prover, write: SentWrite): FormerEvent | undefined {
+  const text = write.isRepeated ? signedText(prover, write) : undefined;
+  return text?.includes('@') ? eventIn(text) : undefined;
+}
 
 /** Takes the `origin` of a new write, which is then `ORIGIN~PROVENANCE~SEQUENCE`. */
 export const namesFormerEvent = (origin: string): boolean => /^\d+~\d+@/.test(origin);
@@ -67,11 +82,13 @@ export function formerEventOf(
   { topic, room, key }: Name,
   origin: string,
 ): FormerEvent | undefined {
-  const parts = /^\d+~((\d{1,15})@([\d.]{1,24})_[^~]+)~(\d{1,15})$/.exec(origin);
-  if (parts === null) return undefined;
-  const [offset, timestampMs, sequence] = parts.slice(2).map(Number) as [number, number, number];
-  const expected = signed(prover, { topic, room, key, sequence }, `${offset}@${timestampMs}`);
-  return isSameSignature(expected, parts[1]!) ? { offset, timestampMs, sequence } : undefined;
+  const [, provenance, digits] = /^\d+~([^~]+)~(\d{1,15})$/.exec(origin) ?? [];
+  if (provenance === undefined) return undefined;
+  const sequence = Number(digits);
+  const text = signedText(prover, { topic, room, key, sequence, provenance });
+  if (text === undefined) return undefined;
+  const event = eventIn(text);
+  return { ...event, sequences: [sequence, ...event.sequences] };
 }
 
 /** Encrypts and decrypts 32 hexadecimal digits. */

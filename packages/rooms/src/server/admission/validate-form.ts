@@ -25,7 +25,8 @@ export interface Target {
 
 /** A lost event that was refused, and that the app now sends as a new write. */
 export interface FormerEvent extends Position {
-  readonly sequence: number;
+  /** Of the page's writes that have made it so far, the latest first. Changes that wait for the event name one of them. */
+  readonly sequences: readonly number[];
 }
 
 /** What a page has sent. */

@@ -211,12 +211,12 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const isLost = this.acceptedMs !== undefined;
     const { formerEvent: former } = this;
     if (former !== undefined && former.timestampMs === acceptedMs)
-      return proofOfEvent(this, this, former.offset, acceptedMs);
+      return proofOfEvent(this, this, former);
     // The `acceptedMs` of a record may be a page's claim, and with its offset the id of an event that a restore has lost.
     if (!this.#partition.hasRows)
       return isLost || timestampMs === undefined
         ? logged
-        : proofOfEvent(this, this, offset, timestampMs);
+        : proofOfEvent(this, this, { offset, timestampMs, sequences: [] });
     // A lost write keeps its first provenance, also with the proof of a new basis.
     if (isLost) return logged && this.provenance ? `${logged}~${this.provenance}` : logged;
     if (this.#replaced === undefined || this.value === null || this.#plan.table?.hasSets)
