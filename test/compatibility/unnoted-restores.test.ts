@@ -262,9 +262,9 @@ it('an edit that waits for its event since bdd77d7c is erased by the position of
   expect(await world.result(room.read(notes))).toMatchObject([{ value: 'edit to keep' }]);
 });
 
-it('a lost event that a page of da853e9c has resent gets its former id', async () => {
-  const { id } = await storedData<{ id: string }>('former-event-da853e9c');
-  const { world, visit } = await open('former-event-da853e9c');
+it('a lost event that a page of 8128ee4e has resent gets its former id', async () => {
+  const { id } = await storedData<{ id: string }>('former-event-8128ee4e');
+  const { world, visit } = await open('former-event-8128ee4e');
   expect(await visit('ann')).toEqual({ writes: 1, refusals: [] });
   const reader = new ClientPage(world, 'cat');
   const timeline = reader.front().room('team').timeline(notes);

@@ -228,7 +228,7 @@ const FILLERS = {
     await visit(users.dan);
   },
 
-  /** A rule has refused Ann's lost note. She has called `resend()` while she was offline. */
+  /** A rule has refused Ann's lost note after each of two restores. Her second call of `resend()` is still pending. */
   async 'former-event'({ product, world, notes, rules, open, accepted, restore, visit }) {
     const ann = await open('ann');
     const refused = [];
@@ -237,11 +237,15 @@ const FILLERS = {
     const [{ offset, timestampMs }] = await world.result(
       world.servers[0].server.room('team').read(notes),
     );
-    await restore();
-    rules.takesNotes = false;
-    await visit(ann);
-    ann.page.setOffline(true);
-    await world.result(refused[0].resend());
+    for (const round of [0, 1]) {
+      await restore();
+      rules.takesNotes = false;
+      await visit(ann);
+      rules.takesNotes = true;
+      ann.page.setOffline(true);
+      await world.result(refused[round].resend());
+      if (round === 0) await visit(ann);
+    }
     return { id: product.rooms.sharedIdOf({ offset, timestampMs, headers: [] }) };
   },
 
