@@ -207,6 +207,8 @@ export interface CopyChange {
   readonly ownSequence: number;
   /** As `Rows.deletedAt`. A session of an earlier version does not tell. */
   readonly deletedAt?: number;
+  /** The offset of the last erasure or deletion of rows in the room, or -1. A session knows it once the copy has been live. */
+  readonly erasedAt?: number | undefined;
   /** One of the stored rows has changed since, and the device does not know how. */
   readonly lacksRow?: boolean | undefined;
   /** As in the `source` of a `CopyHead`. */

@@ -55,15 +55,19 @@ export function hidingAs<Row extends Headed>(
   return { ...row, headers: [...row.headers, header] };
 }
 
-/** Whether a view has cut `later`, and it lacks a value of `earlier`. Names are not compared, because a migration may have changed them. */
-export function mayHidePartOf(later: Content, earlier: Content): boolean {
+/**
+ * Whether a view has cut `later`, and it lacks a value of `earlier`. Names are compared only with `keepsNames`, because a migration
+ * may have changed them.
+ */
+export function mayHidePartOf(later: Content, earlier: Content, keepsNames?: boolean): boolean {
   if (headerText(later, VIEW_HEADER) === undefined) return false;
   try {
-    const values = [...fieldsOf(later.value!).values()];
-    return [...fieldsOf(earlier.value!).values()].some((value) => {
+    const fields = fieldsOf(later.value!);
+    const values = [...fields.values()];
+    return [...fieldsOf(earlier.value!)].some(([name, value]) => {
       const at = values.indexOf(value);
       if (at >= 0) values.splice(at, 1);
-      return at < 0;
+      return at < 0 || (keepsNames && !fields.has(name));
     });
   } catch {
     // Values that are not JSON objects cannot be compared.

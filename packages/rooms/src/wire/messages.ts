@@ -331,6 +331,8 @@ export type FromServer =
       /** The first load of a loop that names `differs` begins with this. Rows up to this offset are older than the request. */
       pastUpTo?: number;
       ownSequence?: number;
+      /** As in `live`. A live copy of rows gets it at each erasure. */
+      erasedAt?: number;
       /** A higher time bound (client/undone.ts), for all requests. It is left out if the record's own time tells it. */
       highMs?: number;
     }
@@ -367,6 +369,8 @@ export type FromServer =
       lacksNewer?: boolean;
       isUnchecked?: boolean;
       deletedAt?: number;
+      /** Rows: the offset of the last erasure in this topic and room, if there was one. */
+      erasedAt?: number;
       ownSequence?: number;
     }
   /**

@@ -160,9 +160,12 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     );
   }
 
-  /** A row of a newer version has not gone. So it stays as this page has last understood it, unless a view may hide a part of that. */
+  /** A row of a newer version has not gone. So it stays as this page has last understood it, until an erasure or a view may take that. */
   ignores(record: CopiedRecord, known: CopiedRecord): boolean {
-    return this.reportIfNewer(record) && !mayHidePartOf(record, known);
+    return (
+      this.reportIfNewer(record) &&
+      !mayHidePartOf(record, known, !this.room.isReshaped(this.tableOf(record.key!)!))
+    );
   }
 
   isNewer(record: CopiedRecord): boolean {
@@ -237,6 +240,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
     const hasLeftOut = isAwaiting || this.#replaced.size + this.#uncorrected.size > 0;
     this.#setLacksRow(!!change.lacksRow || hasLeftOut);
     this.#deletedAt = change.deletedAt ?? Infinity;
+    this.store.erasedAt = change.erasedAt ?? this.store.erasedAt;
     if (change.isFirst || !this.#isBehind) this.#newestOffset = -1;
     for (const { offset, value } of this.#isBehind ? change.records : [])
       if (value) this.#newestOffset = Math.max(this.#newestOffset, offset);

@@ -73,6 +73,10 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   #askedAt = 0;
   /** As in `CopyChange`. */
   #restoredAt: number | undefined;
+  /** As in `CopyChange`. */
+  #erasedAt: number | undefined;
+  /** It takes effect together with the records in front of it. */
+  #stagedErasedAt: number | undefined;
   /** As in `CopyState`. */
   #isAdopted = false;
 
@@ -391,6 +395,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       if (records.some((it) => (it.key && it.value === null) || targetOf(it)))
         outbox.onTakenBack(this.#lane);
       this.stage(records, answer.total);
+      this.#stagedErasedAt = answer.erasedAt ?? this.#stagedErasedAt;
       // Only the digest in `live` tells that rows are a state which the room has had.
       const isLoading = this.phase !== 'live' && this.name.kind === 'rows';
       if (!answer.isPartial && !isLoading) return this.#complete(answer);
@@ -405,6 +410,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     } else if (answer.type === 'live') {
       // A restore may have lost own writes. They are pending again, and views must not take them for confirmed.
       if (answer.ownSequence !== undefined || answer.isCompared) this.ownSequence = 0;
+      this.#stagedErasedAt = Math.max(answer.erasedAt ?? -1, answer.deletedAt ?? -1);
       const records = this.#commit(answer);
       this.phase = 'live';
       this.#awaitsServer = false;
@@ -465,6 +471,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
     this.#boundMs = boundMs && Math.max(boundMs, this.#boundMs ?? 0);
     this.ownSequence = Math.max(this.ownSequence, ownSequence);
     if (this.name.kind !== 'rows') return records;
+    if (!seed) this.#erasedAt = this.#stagedErasedAt;
     this.stored.stamp = this.context.cache.stampAt(this.position?.offset ?? -1, this.ownSequence);
     this.stored.mixed = undefined;
     this.#hasGaps = false;
@@ -554,6 +561,7 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
         writer: context.outbox.writer,
         ownSequence: Math.max(this.ownSequence, stored.mixed?.ownSequence ?? 0),
         deletedAt: this.deletedAt,
+        erasedAt: this.#erasedAt,
         lacksRow: stored.mixed?.lacksRow,
         heardOffset: isLive || !this.#live ? undefined : this.#heardOffset(),
         hasView: this.#hasView,

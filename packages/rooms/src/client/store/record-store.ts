@@ -42,8 +42,11 @@ export class RecordStore<V> {
   readonly #overlay = new Overlay(this.#table);
   /** The writes that were unconfirmed at the last `advance`. */
   readonly layers = this.#overlay.layers;
-  /** The ids of the confirmed records of a later version, including those that are ignored. */
-  readonly newer = new Set<string>();
+  /** By id, the confirmed records of a later version, including those that are ignored. */
+  readonly newer = new Map<string, CopiedRecord>();
+  /** As in `CopyChange`. When it changes, the records that were kept in place of ignored ones go. */
+  erasedAt = -1;
+  #takenErasedAt = -1;
   #arrived: (readonly [id: string, record: CopiedRecord | undefined])[] = [];
   #isReplaced = false;
   #writes: Writes | undefined;
@@ -99,11 +102,15 @@ export class RecordStore<V> {
     }
     for (const [id, record] of arrived) {
       const known = overlay.confirmed(id);
-      if (record && this.#kind.isNewer?.(record)) this.newer.add(id);
+      if (record && this.#kind.isNewer?.(record)) this.newer.set(id, record);
       else this.newer.delete(id);
       if (!isSameRecord(known, record) && !(known && record && this.#kind.ignores?.(record, known)))
         overlay.confirm(id, record);
     }
+    if (this.erasedAt !== this.#takenErasedAt && this.erasedAt >= 0)
+      for (const [id, record] of this.newer)
+        if (!isSameRecord(overlay.confirmed(id), record)) overlay.confirm(id, record);
+    this.#takenErasedAt = this.erasedAt;
   }
 
   #takeWrites(writes: Writes): void {

@@ -59,6 +59,8 @@ export class Answer {
   isAskedAnew = false;
   /** As in `CopyChange`. Undefined until the answer has had a state. */
   hasView: boolean | undefined;
+  /** As in `CopyChange`, of the last one that it has taken and that has named it. */
+  erasedAt = -1;
   users = 0;
   /** The last one that has arrived. */
   latest: CopyUpdate | undefined;
@@ -265,6 +267,7 @@ export class Answer {
       const { change } = update;
       if ((change?.lastOffset ?? -1) > upTo) return false;
       if (this.#floors.noteRestore(change?.restoredAt)) taken.isRestored = true;
+      this.erasedAt = change?.erasedAt ?? this.erasedAt;
       if (change && change.lastOffset >= 0) this.hasView = change.hasView ?? true;
       if (this.#isLive || change?.isFirst) {
         for (const [key, row] of this.#withheld) {

@@ -187,6 +187,7 @@ export class Answers {
     const { rank: headRank, marks: headMarks } = this.#open.head;
     const news = this.#open.take(taken, lastOffset);
     const headOffset = this.#open.head.marks.lastOffset;
+    store.erasedAt = this.#open.head.erasedAt;
     const isEmptied = taken.isRestored || headOffset < headMarks.lastOffset;
     if (isEmptied) this.#emptiedAt = lastOffset;
     if (isUndone) this.#forgetMerged(changed);
@@ -352,6 +353,7 @@ export class Answers {
     const corrections = this.#room.shownOffsets.correctionsOf(lane);
     for (const key of new Set([...changed, ...this.#released])) {
       if (key === SUMMARY_KEY) continue;
+      const mayBeErased = this.#merged.rankOf(key) < store.erasedAt;
       let version = this.#merged.rowOf(key, sources, onOutdated);
       if (corrections && version?.row) version = this.#corrected(version, corrections, sources);
       const prediction = predictions.get(key);
@@ -372,6 +374,9 @@ export class Answers {
           if (it.rows.has(key)) it.known = { ...it.known, lacksRow: true };
         this.searches.onLacking(key);
       }
+      // The head has told of that erasure already, so the store would keep the row in place of a newer one.
+      if (mayBeErased && !isSameRecord(store.confirmed(key), version?.row))
+        store.confirm(key, undefined);
       store.confirm(key, version?.row);
     }
     this.#released.clear();

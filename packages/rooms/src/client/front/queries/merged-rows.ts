@@ -54,6 +54,11 @@ export class MergedRows {
     return this.#shown.keys();
   }
 
+  /** The rank of the version that the tab shows. It is Infinity if a live answer has the row, or no source. */
+  rankOf(key: string): number {
+    return this.#shown.get(key)?.rank ?? Infinity;
+  }
+
   /** Takes the prediction of an accepted write, which stands for the row until a source has the server's version. */
   accept(key: string, version: Merged): void {
     if (version.rank <= (this.#shown.get(key)?.rank ?? -1)) return;

@@ -83,6 +83,8 @@ export class QuerySender implements Outlet {
   #toldStamp: number;
   /** Of a relation: the summary that the page has while it is live. Unknown after a suspension. */
   #toldSummary: Summary | undefined;
+  /** As in `live`. */
+  #toldErasedAt = -1;
   /** The offset of the page's position. */
   #reached = -1;
   readonly #parts: ReadParts;
@@ -340,8 +342,12 @@ export class QuerySender implements Outlet {
     const end = (blank: LogRecord | undefined): void => {
       if (blank) output.sendRecord(this.#id, blank, true);
       const doubts = this.#hasGaps ? { hasGaps: true } : undefined;
-      this.#tellLive(digestOfAnswer(answer), ownSequence, deletedAt, doubts);
+      const erasure = erasedAt < 0 ? undefined : { erasedAt };
+      this.#tellLive(digestOfAnswer(answer), ownSequence, deletedAt, { ...doubts, ...erasure });
     };
+    if (phase === 'live' && hasNews && this.wishes.changes && erasedAt > this.#toldErasedAt)
+      this.#tell({ type: 'records', id: this.#id, isPartial: true, erasedAt });
+    if (hasNews) this.#toldErasedAt = erasedAt;
     const isUnproven = this.isSuspect && phase === 'resuming';
     // A page whose copy differs cancels at `live`, and so does not get the new stamp.
     if (phase !== 'live') end(isUnproven ? last && plain : last);
@@ -387,13 +393,13 @@ export class QuerySender implements Outlet {
     digest: number,
     ownSequence: number | undefined,
     deletedAt: number,
-    doubts?: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked'>,
+    more: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked' | 'erasedAt'>,
   ): void {
     this.dropOffer();
     this.#hasToldOfNewer = this.lacksNewerRows === true;
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
-      ...doubts,
+      ...more,
       ...(this.lacksNewerRows && { lacksNewer: true }),
       ...(this.#phase === 'resuming' && { compares: true }),
       ...(this.#wasCompared && { isCompared: true }),

@@ -158,6 +158,9 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   onMark(mark: LogRecord): void {
     if (mark.mark === 'called' && !this.#query) return this.#onCall(mark);
     if (!this.#wantsChanges || changeIn(mark) === undefined) return;
+    const { id, membership } = this.#parts;
+    if (mark.mark === 'erased' && !this.#query && membership.maySend)
+      membership.page.output.send({ type: 'records', id, isPartial: true, erasedAt: mark.offset });
     this.onRecord(asSent(mark));
     if (this.#query) this.#missedErasure = mark;
   }
@@ -222,7 +225,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (mayLackTombstones(partition, room, after, this.#awayMs)) return false;
     const live = partition.peek(({ rooms, rows, writes }: RoomStore): FromServer | undefined => {
       const entry = rooms.get(room);
-      const { digest, deletedAt, changedAt } = entry;
+      const { digest, deletedAt, changedAt, erasedAt } = entry;
       if (Math.max(deletedAt, changedAt) > after || !hasNoRowBehind(entry, after)) return undefined;
       if (rows.hasTableRows(room)) return undefined;
       const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
@@ -232,6 +235,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
         digest,
         compares: this.#differs === undefined || this.#wantsChanges === false ? undefined : true,
         deletedAt: deletedAt < 0 ? undefined : deletedAt,
+        erasedAt: erasedAt < 0 ? undefined : erasedAt,
         ownSequence: isMutated ? writes.last(room, page.output.writer!) : undefined,
       };
     });
