@@ -22,7 +22,7 @@ import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
 import { positionOf } from './made-records.ts';
-import { askAgainSoon, mayLackNewerRow } from './newer-rows.ts';
+import { askAgainSoon, mayKeepErasedRows, mayLackNewerRow } from './newer-rows.ts';
 import { PageCopy, type CopyOwner } from './page-copy.ts';
 import type { Member, Moment, PageQueries } from './page-queries.ts';
 import { Persistence } from './persistence.ts';
@@ -233,6 +233,7 @@ export class LiveQuery
 
   /** The mark names an author and keys, so it is not sent. But `check` accepts only a position behind it. */
   onErasure(mark: LogRecord): void {
+    if (this.#mayKeepErasedRows) return this.#emptyPage();
     this.#answer.pastRows?.onErasure(mark);
     this.move();
   }
@@ -411,6 +412,25 @@ export class LiveQuery
     return this.#sender.isComparable && this.#sender.wishes.changes !== false;
   }
 
+  get #mayKeepErasedRows(): boolean {
+    return !!this.#query.selection?.limit && mayKeepErasedRows(this.parts, this.#sender.wishes);
+  }
+
+  /** The page has to ask again. Rows that came right behind the reset would reach its tabs before these have shown the empty copy. */
+  #emptyPage(): void {
+    const { id, membership } = this.parts;
+    const reason = 'rows have been erased';
+    this.#sender.takeBack();
+    membership.page.output.send({
+      type: 'failed',
+      id,
+      errorName: 'Unavailable',
+      reason,
+      isMoved: true,
+    });
+    this.end();
+  }
+
   /** The user cannot pay for the test of a change. The answer stops listening, and is read again at the pace of a scan. */
   #letGo(state: QueryState): void {
     this.#answer.doubt();
@@ -492,8 +512,11 @@ export class LiveQuery
       const view = user ? this.#copy.sampling(this.#persistence.beginPass(plain)) : plain;
       this.#sender.unheededRechecks = 0;
       if (state.phase === 'starting') {
-        const { deletedAt } = store.rooms.get(room);
+        const { deletedAt, erasedAt } = store.rooms.get(room);
         const isDeleted = deletedAt > (after ?? Infinity);
+        if (!isDeleted && erasedAt > (after ?? Infinity) && this.#mayKeepErasedRows)
+          this.#emptyPage();
+        attempt.check();
         const beginning = this.#sender.begin(
           after,
           isDeleted ? 'deleted' : isInLog ? state.cause : 'changed',

@@ -1,6 +1,8 @@
 /** A server cannot place a row that a later version of the app has written. This says which queries lack it, and when they try again. */
+import { tablesOf } from '../../../app/tables.ts';
 import { needsValues } from '../../../queries/selection.ts';
 import type { ReadParts } from '../room-read.ts';
+import type { QueryWishes } from '../saved-request.ts';
 import type { PageCopy } from './page-copy.ts';
 import { indexesOf, type Query } from './query-names.ts';
 
@@ -17,6 +19,20 @@ export function mayLackNewerRow(
     hearsOfParents ||
     indexesOf(selection).some((it) => it.table === table && (isViewed || needsValues(it)))
   );
+}
+
+/**
+ * Whether the page may show a row in place of a newer one, and ignores `erasedAt`. Only pages up to 0.3.0 name neither `lists`
+ * nor `references`. They do not tell their version of the app, so those with the present one count, too.
+ */
+export function mayKeepErasedRows(
+  { membership, partition }: ReadParts,
+  { changes, lists, references }: QueryWishes,
+): boolean {
+  if (!changes || lists || references !== undefined) return false;
+  const { app } = membership.page.services;
+  const { topic } = partition.client;
+  return [app.topics.get(topic), ...tablesOf(app, topic)].some((it) => (it?.version ?? 1) > 1);
 }
 
 /** Ends the query after a pause, in such a way that its page repeats it at once. */

@@ -23,6 +23,7 @@ import { mayLackTombstones } from './expired-tombstones.ts';
 import { HiddenNotice } from './hidden-notice.ts';
 import { LiveQuery } from './live-query.ts';
 import { positionOf } from './made-records.ts';
+import { mayKeepErasedRows } from './newer-rows.ts';
 import { plainQueryOf } from './query-names.ts';
 
 type Wishes = Pick<
@@ -159,7 +160,10 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (mark.mark === 'called' && !this.#query) return this.#onCall(mark);
     if (!this.#wantsChanges || changeIn(mark) === undefined) return;
     const { id, membership } = this.#parts;
-    if (mark.mark === 'erased' && !this.#query && membership.maySend)
+    const isErasure = mark.mark === 'erased' && !this.#query;
+    const wishes = { changes: this.#wantsChanges, references: this.#references };
+    if (isErasure && mayKeepErasedRows(this.#parts, wishes)) return this.#startQuery();
+    if (isErasure && membership.maySend)
       membership.page.output.send({ type: 'records', id, isPartial: true, erasedAt: mark.offset });
     this.onRecord(asSent(mark));
     if (this.#query) this.#missedErasure = mark;

@@ -1,0 +1,58 @@
+/** A page of 2050c415 keeps a row that a newer version of the app has replaced, and ignores `erasedAt`. So the server empties its copy. */
+import { defineApp, topic, type App, type query } from '@odradek/rooms/strict';
+import { ClientPage, startBoard } from '@odradek/simulator/testing/rooms';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { storedData, type StoredFiles } from './stored-data.ts';
+
+type EarlierClient = ClientPage['client'] & { topic: typeof topic; query: typeof query };
+
+const OPTIONS = { keep: 'latest', partitions: 1 } as const;
+
+let earlier: EarlierClient;
+beforeAll(async () => {
+  const files = await storedData<StoredFiles>('query-client-2050c415');
+  earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
+});
+
+const appOf = (versions: object, hasView: boolean): App =>
+  defineApp({
+    topics: { notes: topic('notes', { ...OPTIONS, ...versions }) },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { firm: { read: () => true, view: hasView ? { notes: () => true } : {} } },
+  });
+
+describe.each([false, true])('with a view: %s', (hasView) => {
+  it.each([false, true])('a tab drops an erased row (offline: %s)', async (isOffline) => {
+    const world = await startBoard(appOf({}, hasView), { servers: 1 });
+    const node = world.servers[0]!;
+    for (const author of ['ann', 'bob']) {
+      const row = { key: author, value: { text: `text of ${author}` }, author };
+      await world.result(node.server!.room('firm').publish('notes', row));
+    }
+    const page = new ClientPage(world, 'tim');
+    page.client = earlier;
+    const room = page.front().room('firm');
+    const notes = earlier.topic<{ text: string }>('notes', OPTIONS);
+    const rows = room.rows(notes);
+    const list = earlier.query(room, notes, { limit: 9 });
+    for (const store of [rows, list]) store.subscribe(() => {});
+    const shown = (): string[] =>
+      [...rows.getSnapshot().rows.values(), ...list.getSnapshot().rows].map((it) => it.value.text);
+    await page.lead();
+    await world.until(() => shown().length === 4);
+    node.kill();
+    node.app = appOf({ version: 2, migrate: { 2: {} } }, hasView);
+    node.start();
+    await world.wait(20_000);
+
+    page.setOffline(isOffline);
+    const blank = (): { value: object } => ({ value: { text: '' } });
+    await world.result(node.server!.eraseAuthor('ann', { rows: { notes: blank } }));
+    page.setOffline(false);
+    await world.wait(20_000);
+    expect(shown()).toEqual(['text of bob', 'text of bob']);
+    const sent = page.sent.filter(({ type }) => type === 'follow').length;
+    await world.wait(60_000);
+    expect(page.sent.filter(({ type }) => type === 'follow')).toHaveLength(sent);
+  });
+});
