@@ -23,6 +23,7 @@ import { mayLackTombstones } from './expired-tombstones.ts';
 import { HiddenNotice } from './hidden-notice.ts';
 import { LiveQuery } from './live-query.ts';
 import { positionOf } from './made-records.ts';
+import { mayKeepErasedRows } from './newer-rows.ts';
 import { plainQueryOf } from './query-names.ts';
 
 type Wishes = Pick<
@@ -158,6 +159,12 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
   onMark(mark: LogRecord): void {
     if (mark.mark === 'called' && !this.#query) return this.#onCall(mark);
     if (!this.#wantsChanges || changeIn(mark) === undefined) return;
+    const { id, membership } = this.#parts;
+    const isErasure = mark.mark === 'erased' && !this.#query;
+    const wishes = { changes: this.#wantsChanges, references: this.#references };
+    if (isErasure && mayKeepErasedRows(this.#parts, wishes)) return this.#startQuery();
+    if (isErasure && membership.maySend)
+      membership.page.output.send({ type: 'records', id, isPartial: true, erasedAt: mark.offset });
     this.onRecord(asSent(mark));
     if (this.#query) this.#missedErasure = mark;
   }
@@ -222,7 +229,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
     if (mayLackTombstones(partition, room, after, this.#awayMs)) return false;
     const live = partition.peek(({ rooms, rows, writes }: RoomStore): FromServer | undefined => {
       const entry = rooms.get(room);
-      const { digest, deletedAt, changedAt } = entry;
+      const { digest, deletedAt, changedAt, erasedAt } = entry;
       if (Math.max(deletedAt, changedAt) > after || !hasNoRowBehind(entry, after)) return undefined;
       if (rows.hasTableRows(room)) return undefined;
       const isMutated = page.services.app.mutatedTopics?.has(partition.client.topic);
@@ -232,6 +239,7 @@ export class RowForwarder implements Request, RoomListener, ReadOwner {
         digest,
         compares: this.#differs === undefined || this.#wantsChanges === false ? undefined : true,
         deletedAt: deletedAt < 0 ? undefined : deletedAt,
+        erasedAt: erasedAt < 0 ? undefined : erasedAt,
         ownSequence: isMutated ? writes.last(room, page.output.writer!) : undefined,
       };
     });
