@@ -5,6 +5,7 @@ import { frameHead } from '../../wire/frames.ts';
 import { DENIED_MS, type FromPage, type FromServer, type MessageOf } from '../../wire/messages.ts';
 import { afterDeletion } from '../erasure/unfinished.ts';
 import { countDoubted } from '../log/bridged-calls.ts';
+import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs, erasedMs, verify, type Claim, type Verification } from '../log/history.ts';
 import { lostCalls, restartedMs } from '../log/lost-calls.ts';
 import { TakenBack } from '../log/taken-back.ts';
@@ -39,6 +40,7 @@ export class PageChecks {
   readonly #reads: PageReads;
   readonly #writer: Writer;
   readonly #backlog: Backlog | undefined;
+  readonly #shortened = new WeakSet<FollowedPartition>();
   /** One for each open check. Undefined while there is none. */
   #callers: Set<RuleCaller> | undefined;
   #isReviewing = false;
@@ -150,7 +152,7 @@ export class PageChecks {
     // A page that hears of a deletion in one topic asks about all others, which that may not have reached yet.
     const deleted = afterDeletion(services, claim.room);
     if (deleted) await deleted;
-    const logged = await verify(services.logs, claim, services.warnings);
+    const logged = await verify(services.logs, claim, services.warnings, this.#shortened);
     const untilMs = await restartedMs(services, claim.topic);
     const verification = { ...logged, restartedMs: untilMs };
     const afterMs = Math.max(logged.voidUpToMs ?? -1, services.clock.wallTimeMs() - DOUBTED_MS);

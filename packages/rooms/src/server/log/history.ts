@@ -22,15 +22,23 @@ export interface Claim {
   readonly isDenied?: boolean;
 }
 
-/** A restore removes the end of a log. So behind a write that is there, all earlier ones are. */
+/**
+ * A restore removes the end of a log. So behind a write that is there, all earlier ones are.
+ *
+ * @param shortened - the partitions that were proven, on this connection, to end in front of one of the page's writes
+ */
 export async function verify(
   logs: RoomLogs,
   claim: Claim,
   warnings: RareWarnings,
+  shortened: WeakSet<FollowedPartition>,
 ): Promise<Verification> {
   const { partition } = logs.of(claim.topic, claim.room);
-  // Only once, because the proof that the log lacks an offset can take a second.
-  await partition.reach(Math.max(-1, ...claim.receipts.map(([, offset]) => offset)));
+  const highest = Math.max(-1, ...claim.receipts.map(([, offset]) => offset));
+  // The proof that the log lacks an offset can take a second. One covers all that the page has written before it.
+  if (!shortened.has(partition)) {
+    if (!(await partition.reach(highest))) shortened.add(partition);
+  } else if (highest >= partition.nextOffset) await partition.sync();
   const voidUpToMs = await deletedMs(logs, claim, claim.author);
   const lane = { partition, room: claim.room };
   let lost = 0;
