@@ -273,7 +273,15 @@ export type ToSession =
   | { readonly type: 'signal'; readonly room: string; readonly name: string; readonly data: string }
   /** It lasts for the present connection. A session of an earlier version ignores it. */
   | MessageOf<FromPage, 'copies'>
+  /** Has the room of the newest kept write verified at once, or all rooms. Only for a session that tells `unverified`. */
+  | { readonly type: 'verify'; readonly isForAll: boolean }
   | { readonly type: 'resume' };
+
+/**
+ * Which kept writes the server has not confirmed on this connection: even the newest, or only older ones. If a loss is
+ * known, it is the number of their rooms, also while the session is offline.
+ */
+export type Unverified = 'newest' | 'older' | number | undefined;
 
 export interface WritesChange {
   readonly type: 'writes';
@@ -306,6 +314,8 @@ export type ToFront =
       readonly laterVersions?: LaterVersions | undefined;
       /** The `credentials` of the session's tab fail or hang. */
       readonly lacksToken?: boolean;
+      /** A session of an earlier version does not tell. */
+      readonly unverified?: Unverified;
     }
   | WritesChange
   | MessageOf<FromServer, 'erased'>

@@ -171,7 +171,7 @@ class DeviceRooms extends PageRooms {
       if (guard.lockout !== undefined) throw new AuthenticationFailed(guard.lockout.message);
       data.parts.push({
         unsent: async () => [
-          await opened.front.outbox.unsent(),
+          await opened.front.verifiedUnsent(),
           ...(await countFiles(home.storage)),
         ],
         stop: () => opened.stop(),

@@ -175,7 +175,7 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack, claim);
     const unsent = async (): Promise<Unsent[]> => [
-      await rooms.front.outbox.unsent(),
+      await rooms.front.verifiedUnsent(),
       // A full storage still has the writes of earlier visits.
       ...(lack && !register.failure ? await countWritesOf(storageName) : []),
       ...(register.failure ? [] : await countFilesOf(storageName)),

@@ -3,6 +3,8 @@
 export interface Unsent {
   readonly pending: number;
   readonly refused: number;
+  /** As in `UnsentRecords`. */
+  readonly unverified?: number;
 }
 
 /** The rooms, the broker, or the user's further stores. */

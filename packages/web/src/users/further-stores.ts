@@ -38,7 +38,7 @@ interface FurtherHost extends StoreReader {
 }
 
 export const isAny = (counts: readonly Unsent[]): boolean =>
-  counts.some(({ pending, refused }) => pending + refused > 0);
+  counts.some(({ pending, refused, unverified = 0 }) => pending + refused + unverified > 0);
 
 export class FurtherStores implements DataPart {
   readonly #guard: UserGuard;

@@ -34,15 +34,30 @@ export class UnsentRecords extends ClientError {
   readonly pending: number;
   /** The number of records and files that the server has refused, and that were neither sent again nor discarded. */
   readonly refused: number;
-  /** The sum of `pending` and `refused`. */
+  /**
+   * After a restore of the server, the number of rooms in which the client has not yet found out which of its writes are
+   * lost. Each may have several. It is 0 unless the client knows of a loss.
+   */
+  readonly unverified: number;
+  /** The sum of `pending`, `refused` and `unverified`. */
   readonly count: number;
 
-  constructor({ pending, refused }: { readonly pending: number; readonly refused: number }) {
+  constructor({
+    pending,
+    refused,
+    unverified = 0,
+  }: {
+    readonly pending: number;
+    readonly refused: number;
+    readonly unverified?: number;
+  }) {
+    const rooms = unverified ? `, ${unverified} rooms not checked since a restore` : '';
     super(
-      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,
+      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,
     );
     this.pending = pending;
     this.refused = refused;
-    this.count = pending + refused;
+    this.unverified = unverified;
+    this.count = pending + refused + unverified;
   }
 }

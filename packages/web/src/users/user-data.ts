@@ -137,8 +137,12 @@ export class UserData {
   async #assertUnsentAtMost(count: number): Promise<void> {
     const counts = await this.unsent();
     const sum = (field: keyof Unsent): number =>
-      counts.reduce((total, each) => total + each[field], 0);
-    const unsent = new UnsentRecords({ pending: sum('pending'), refused: sum('refused') });
+      counts.reduce((total, each) => total + (each[field] ?? 0), 0);
+    const unsent = new UnsentRecords({
+      pending: sum('pending'),
+      refused: sum('refused'),
+      unverified: sum('unverified'),
+    });
     if (unsent.count > 0 && !(unsent.count <= count)) throw unsent;
   }
 

@@ -8,6 +8,7 @@ import { LACKS_NEWER, RoomError } from '../errors.ts';
 import type { FileHome, FilesHook } from '../files/hook.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import type { AnyTopic } from './messages.ts';
+import { Timer } from '../timer.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
 import { Publisher } from './publisher.ts';
 import type { PublisherOptions } from './publisher.ts';
@@ -17,6 +18,7 @@ import type { FrontContext } from './room.ts';
 import { ShownOffsets } from './shown-offsets.ts';
 import { Versions } from './versions.ts';
 import { Wants } from './wants.ts';
+import { Waiting } from './waiting.ts';
 import { WeakValues } from './weak-values.ts';
 import type { Table } from '../../queries/api.ts';
 
@@ -25,6 +27,9 @@ export interface FrontOptions extends PublisherOptions {
   readonly onError: (error: unknown) => void;
   readonly files?: FileHome | undefined;
 }
+
+/** A sign-out waits at most so long for the verification of the kept writes. */
+const VERIFY_MS = 5_000;
 
 export class RoomFront implements Store<RoomsSnapshot> {
   /** The topics of the app, if a server has named them. */
@@ -43,6 +48,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   };
   #patterns: string | undefined;
   readonly #versions: Versions;
+  readonly #verifying = new Waiting();
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -60,6 +66,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       },
       onRefused: (write, isFresh) => refusals.add(write, isFresh),
       onCancelled: (removed) => wants.send({ type: 'stored', removed }),
+      onUnverified: (isForAll) => wants.send({ type: 'verify', isForAll }),
       onCleared(unsent) {
         const reason = `the storage of rooms was cleared, with ${unsent} unsent writes`;
         report(new RoomError({ errorName: 'StorageCleared', reason }));
@@ -167,6 +174,28 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.publisher.flush(options);
   }
 
+  /**
+   * Counts what a sign-out would delete, after the session has verified the kept writes. If a loss is known, `unverified` is
+   * the number of rooms that it could not verify in time.
+   */
+  async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
+    const { clock, mirror, wants, publisher } = this.#context;
+    const timer = new Timer(clock);
+    if (mirror.unverified) {
+      timer.set(VERIFY_MS, () => this.#verifying.check());
+      await this.#verifying.until(() => {
+        const { connection } = this.#status;
+        const asks = connection === 'online' && mirror.unverified;
+        if (asks) wants.send({ type: 'verify', isForAll: true });
+        // Another tab may be taking the lead.
+        return !timer.isSet || !(asks || connection === 'connecting') || undefined;
+      });
+      timer.clear();
+    }
+    const unverified = typeof mirror.unverified === 'number' ? mirror.unverified : 0;
+    return { ...(await publisher.unsent()), unverified };
+  }
+
   get outbox(): Pick<Publisher, 'unsent' | 'adopt'> {
     return this.#context.publisher;
   }
@@ -184,6 +213,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const { publisher, refusals, mirror } = this.#context;
     this.#status = { ...this.#status, connection: 'closed', transport: undefined };
     refusals.close();
+    this.#verifying.check();
     this.#versions.noteTried();
     for (const room of this.#rooms.values()) room.leave();
     this.files.part?.close();
@@ -214,6 +244,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
         for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
+        this.#context.mirror.setUnverified(
+          message.unverified,
+          message.status.connection === 'online',
+        );
+        this.#verifying.check();
         return this.#changed();
       case 'writes':
         return this.#context.mirror.apply(message);

@@ -4,7 +4,7 @@ import { ClientClosed, OutcomeUnknown } from '@odradek/client/client-errors';
 import { WAIT_OPTIONS } from '@odradek/client/retry';
 import { checkOptions } from '@odradek/ports/options';
 import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
-import type { Delay, WritesChange } from '../link.ts';
+import type { Delay, Unverified, WritesChange } from '../link.ts';
 import { CANCELLED } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
 import { Lanes } from './lanes.ts';
@@ -17,6 +17,8 @@ export interface MirrorListener {
   onCleared(unsent: number): void;
   /** The session does not know that this front has cancelled a write. */
   onCancelled(sequence: number): void;
+  /** The session should verify the newest kept write at once, or all of them. */
+  onUnverified(isForAll: boolean): void;
 }
 
 /** The outcome of one write, for those who hold its `RoomWrite`. */
@@ -35,6 +37,7 @@ export class OutboxMirror {
   writer: string | undefined;
   readonly refused = new Map<number, StoredWrite>();
   delays: readonly Delay[] = [];
+  unverified: Unverified;
   readonly lanes = new Lanes();
   readonly unstored = new UnstoredWrites(this.lanes);
   /** By sequence number. */
@@ -145,13 +148,33 @@ export class OutboxMirror {
     this.#changed();
   }
 
+  /** Whether lost writes may be about to become pending. */
+  get isRecovering(): boolean {
+    return !!this.unverified && this.unverified !== 'older';
+  }
+
+  /** A loss stays known until a session has verified all rooms, because the next session has not heard of it. */
+  setUnverified(unverified: Unverified, isOnline: boolean): void {
+    if (
+      typeof this.unverified !== 'number' ||
+      typeof unverified === 'number' ||
+      (isOnline && !unverified)
+    )
+      this.unverified = unverified;
+    else if (unverified) this.#listener.onUnverified(true);
+    this.#flushes.check();
+  }
+
   flushed(writer: string, sequence: number, options?: WaitOptions): Promise<unknown> {
     this.#adopt(writer);
     return this.#flushes.until(() => {
       if (writer !== this.writer) return true;
       if (this.#isClosed) throw new ClientClosed('the client is closed');
-      const [first = Infinity] = this.#pending.keys();
-      return (this.#sequence >= sequence && first > sequence) || undefined;
+      if (this.unverified === 'newest') this.#listener.onUnverified(false);
+      if (this.isRecovering || this.#sequence < sequence) return undefined;
+      // A lost write comes behind later ones.
+      for (const pending of this.#pending.keys()) if (pending <= sequence) return undefined;
+      return true;
     }, options);
   }
 

@@ -212,7 +212,7 @@ export class Publisher {
     if (head === undefined) return;
     this.#wants.send({ type: 'stored' });
     const isKnown = head.writer === this.#mirror.writer && this.#mirror.counts().pending > 0;
-    if (head.pending > 0 || isKnown)
+    if (head.pending > 0 || isKnown || this.#mirror.isRecovering)
       await this.#mirror.flushed(head.writer, head.sequence, options);
   }
 

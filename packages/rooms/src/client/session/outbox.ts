@@ -356,7 +356,11 @@ export class Outbox {
 
   async #save(): Promise<void> {
     await this.#saveOutcomes();
-    for (let next; (next = this.#revisions[0]); this.#revisions.shift()) await next();
+    // Those that come meanwhile wait for the next run. Otherwise no outcome would be stored during a long recovery.
+    for (let left = this.#revisions.length; left > 0; left--) {
+      await this.#revisions[0]!();
+      this.#revisions.shift();
+    }
     if (this.#kept.expiryMs !== undefined) this.#saving.request();
   }
 

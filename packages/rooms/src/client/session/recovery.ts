@@ -1,10 +1,13 @@
 /**
  * After each connect, asks the server whether it still has the writes that it has accepted, and has the lost ones sent
  * again. A room's new writes wait until then. So they never overtake lost ones, and never hide a loss behind them.
+ *
+ * All pages connect after a deploy, so a page asks slowly. It hurries once it knows of a loss, or for a sign-out.
  */
 import { messageOf } from '@odradek/client/client-errors';
 import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
+import type { Unverified } from '../link.ts';
 import { laneKeyOf, type KeptLane } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
@@ -15,12 +18,18 @@ export const KEPT_MS = 7 * 86_400_000;
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
 const AT_ONCE_MAX = 8;
+/** So many more in a hurry. A server takes 64 questions at once, and those of other parts count, too. */
+const HURRIED_MAX = 48;
 const FAILURES_BEFORE_REPORT = 2;
 
 type RecoveryContext = Pick<
   Context,
   'clock' | 'random' | 'server' | 'outbox' | 'sender' | 'report'
->;
+> & {
+  isOpen(room: string): boolean;
+  /** `unverified` has changed. */
+  onChange(): void;
+};
 type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'>;
 
 /** The work of one connection. */
@@ -31,6 +40,11 @@ interface Round {
   readonly running: Set<string>;
   /** The rooms that have failed since the last pause. */
   readonly resting: Set<string>;
+  /** The rooms that were denied and have lost writes. They are asked again at the end, when the right may be back. */
+  readonly postponed: Set<string>;
+  /** The room of the newest kept write, until it is answered. A restore loses the newest writes, so this one tells of it. */
+  newest?: string | undefined;
+  isHurried?: boolean;
   failures: number;
   /** Counts the calls of `repeat`. An answer from before one does not verify its room. */
   repeats: number;
@@ -42,6 +56,9 @@ export class Recovery {
   readonly #pacing: Timer;
   readonly #resting: Timer;
   #round: Round | undefined;
+  /** How many rooms are not verified since a loss was found. It outlasts the connection. */
+  #roomsAtRisk = 0;
+  #told: Unverified;
 
   constructor(context: RecoveryContext, delays: Delays) {
     this.#delays = delays;
@@ -50,14 +67,30 @@ export class Recovery {
     this.#resting = new Timer(context.clock);
   }
 
+  get unverified(): Unverified {
+    const { server, outbox } = this.#context;
+    const round = this.#round;
+    if (this.#roomsAtRisk > 0) return this.#roomsAtRisk;
+    // The fronts hear of a connection before its round begins.
+    if (round === undefined)
+      return server.welcome?.verifies && outbox.lanes.size > 0 ? 'newest' : undefined;
+    if (round.newest !== undefined) return 'newest';
+    return round.due.size > 0 ? 'older' : undefined;
+  }
+
   start(): void {
     const { server } = this.#context;
-    if (server.welcome!.verifies !== true) return this.#expire();
+    if (server.welcome!.verifies !== true) {
+      this.#roomsAtRisk = 0;
+      this.#tell();
+      return this.#expire();
+    }
     this.#round = {
       due: new Set(),
       urgent: new Set(),
       running: new Set(),
       resting: new Set(),
+      postponed: new Set(),
       failures: 0,
       repeats: 0,
     };
@@ -70,15 +103,33 @@ export class Recovery {
     const round = this.#round;
     if (round === undefined) return;
     round.repeats++;
-    for (const room of outbox.unsavedRooms()) round.due.add(room);
-    for (const { room } of outbox.lanes.values()) round.due.add(room);
-    if (round.due.size > 0) this.#pacing.set(FIRST_MS, () => this.#pace());
+    const lanes = [...outbox.lanes.values()].sort((one, other) => one.newest[0] - other.newest[0]);
+    for (const room of [...lanes.map((lane) => lane.room), ...outbox.unsavedRooms()]) {
+      round.due.add(room);
+      round.newest = room;
+    }
+    if (round.due.size > 0)
+      this.#pacing.set(FIRST_MS, () => {
+        if (round.newest === undefined || [...round.due].some(this.#context.isOpen)) this.#pace();
+        this.hurry(false);
+      });
+    this.#tell();
+  }
+
+  /** Verifies the room of the newest write at once, or all rooms. */
+  hurry(isForAll: boolean): void {
+    const round = this.#round;
+    if (!round?.due.size) return;
+    round.isHurried ||= isForAll;
+    if (round.newest !== undefined) round.urgent.add(round.newest);
+    this.proceed();
   }
 
   stop(): void {
     this.#round = undefined;
     this.#pacing.clear();
     this.#resting.clear();
+    this.#tell();
   }
 
   isVerified(room: string): boolean {
@@ -100,18 +151,51 @@ export class Recovery {
     if (!isKept && !outbox.unsavedRooms().has(room)) return;
     this.#round?.due.add(room);
     this.holds(room);
+    this.#tell();
   }
 
   /** To be called when the outbox has stored outcomes. */
   proceed(): void {
     const round = this.#round;
-    if (round === undefined || round.urgent.size === 0) return;
+    if (round === undefined) return;
+    const { urgent, running, resting } = round;
+    const hurriedMax = round.isHurried || this.#roomsAtRisk > 0 ? HURRIED_MAX : 0;
+    if (urgent.size + hurriedMax === 0) return;
     const unsaved = this.#context.outbox.unsavedRooms();
-    for (const room of round.urgent) {
-      if (round.running.size >= AT_ONCE_MAX) return;
-      if (![round.running, round.resting, unsaved].some((rooms) => rooms.has(room)))
-        void this.#verifyRoom(round, room);
-    }
+    const begin = (rooms: Iterable<string>, runningMax: number): void => {
+      for (const room of rooms) {
+        if (running.size >= runningMax) return;
+        if (![running, resting, unsaved].some((busy) => busy.has(room)))
+          void this.#verifyRoom(round, room);
+      }
+    };
+    begin(urgent, AT_ONCE_MAX + hurriedMax);
+    // Rooms that have failed keep their places, so that a server in trouble is not asked about all others.
+    const runningMax = hurriedMax - resting.size;
+    if (running.size >= runningMax) return;
+    // The oldest go first, because the rules may need them for later writes.
+    const waiting = this.#waiting(round);
+    begin([...waiting.filter(this.#context.isOpen), ...waiting], runningMax);
+  }
+
+  #waiting({ due, urgent, running, postponed }: Round): string[] {
+    return [...due].filter(
+      (room) => !urgent.has(room) && !running.has(room) && !postponed.has(room),
+    );
+  }
+
+  #tell(): void {
+    if (this.#round && this.#roomsAtRisk > 0) this.#roomsAtRisk = this.#round.due.size;
+    const before = this.#told;
+    this.#told = this.unverified;
+    if (this.#told !== before) this.#context.onChange();
+  }
+
+  #noteLoss(round: Round): void {
+    if (round !== this.#round) return;
+    this.#roomsAtRisk = round.due.size;
+    this.#tell();
+    this.proceed();
   }
 
   #expire(): void {
@@ -120,8 +204,13 @@ export class Recovery {
   }
 
   #pace(): void {
-    const { due, urgent } = this.#round!;
-    const next = [...due].find((room) => !urgent.has(room));
+    const round = this.#round!;
+    const { due, urgent, running } = round;
+    const waiting = this.#waiting(round);
+    const next =
+      waiting.find(this.#context.isOpen) ??
+      waiting.at(-1) ??
+      [...due].find((room) => running.size === 0 && !urgent.has(room));
     if (next !== undefined) this.holds(next);
   }
 
@@ -130,14 +219,18 @@ export class Recovery {
     const { repeats } = round;
     round.running.add(room);
     try {
+      let isPostponed = false;
       for (const lane of [...outbox.lanes.values()])
-        if (lane.room === room) await this.#verifyLane(round, lane);
-      if (repeats === round.repeats)
-        for (const rooms of [round.due, round.urgent]) rooms.delete(room);
+        if (lane.room === room) isPostponed ||= await this.#verifyLane(round, lane);
+      if (repeats === round.repeats) {
+        round.urgent.delete(room);
+        if (!isPostponed) round.due.delete(room);
+      }
       this.#delays.end(room);
     } catch (error) {
       if (round !== this.#round) return;
       round.resting.add(room);
+      round.urgent.add(room);
       const reason = `earlier writes cannot be verified, so new ones wait: ${messageOf(error)}`;
       const delay = { room, errorName: 'Unavailable', reason };
       this.#delays.set(delay);
@@ -150,22 +243,35 @@ export class Recovery {
     }
     if (round !== this.#round) return;
     round.running.delete(room);
+    if (round.newest === room && repeats === round.repeats) round.newest = undefined;
+    round.isHurried &&= round.due.size > 0;
+    this.#tell();
     if (!round.due.has(room)) sender.retry(room);
     this.proceed();
     if (round.due.size === 0) this.#expire();
-    else if (!this.#pacing.isSet) this.#pacing.set(PAUSE_MS, () => this.#pace());
+    else if (!this.#pacing.isSet || this.#roomsAtRisk > 0)
+      this.#pacing.set(PAUSE_MS, () => this.#pace());
   }
 
-  async #verifyLane(round: Round, lane: KeptLane): Promise<void> {
+  /** Resolves with whether the room is postponed. */
+  async #verifyLane(round: Round, lane: KeptLane): Promise<boolean> {
     const first = await this.#ask(round, lane, [lane.newest]);
     const { restartedMs = -1, voidUpToMs = -1 } = first;
     const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
     const lostCalls = isInDoubt ? await this.#lostCalls(round, lane) : undefined;
+    if (first.lost > 0 || lostCalls?.size) {
+      this.#noteLoss(round);
+      if (voidUpToMs === DENIED_MS && !round.postponed.has(lane.room)) {
+        round.postponed.add(lane.room);
+        return true;
+      }
+    }
     // What a denied room has lost is only reported.
     if (voidUpToMs === DENIED_MS && lostCalls?.size)
       await this.#revise(round, lane, { ...first, isRecreated: true });
     else if (first.lost > 0 || voidUpToMs >= lane.oldest[2]) await this.#revise(round, lane, first);
     if (lostCalls) await this.#context.outbox.reviveCalls(laneKeyOf(lane), lostCalls, restartedMs);
+    return false;
   }
 
   /** The sequences of the kept calls that their database lacks. */

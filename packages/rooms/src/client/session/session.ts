@@ -151,7 +151,10 @@ export class RoomSession {
     const cache = (this.#cache = new Cache(opened, host, copyBytes));
     const report = (failure: Failure, room: string): void => this.#report(failure, room);
     const context = { clock, random, server, outbox, sender, cache, report };
-    this.#recovery = new Recovery(context, this.#delays);
+    this.#recovery = new Recovery(
+      { ...context, isOpen: (room) => !!this.#rooms.get(room), onChange: host.onProblem },
+      this.#delays,
+    );
     const reviewer: Reviewer = new Reviewer(context, (room) => this.#recovery.isVerified(room));
     const onGone = (room: string): void => this.#recovery.doubt(room);
     this.#rooms = new RoomTable({ ...context, onGone }, () => this.#user, this.#delays);
@@ -244,6 +247,8 @@ export class RoomSession {
         return this.#rooms.get(message.room)?.signal(message.name, message.data, messages);
       case 'copies':
         return this.#server.welcome?.takesCopies ? this.#server.send(message) : undefined;
+      case 'verify':
+        return this.#recovery.hurry(message.isForAll);
       case 'resume':
         return this.wake();
     }
@@ -321,6 +326,7 @@ export class RoomSession {
       laterVersions: welcome?.laterVersions,
       patterns: this.#patterns,
       lacksToken,
+      unverified: this.#recovery.unverified,
     };
   }
 

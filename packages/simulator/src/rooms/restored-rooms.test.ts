@@ -1,0 +1,184 @@
+/** Tests how a page that has kept writes in many rooms verifies them, in virtual time. */
+import type { RoomFront, ToFront } from '@odradek/rooms/client';
+import { describe, expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
+import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
+import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
+
+const roomOf = (number: number): string => `team/${number}`;
+
+/** Ann is offline, and has one kept write in each room. The backup has those of the first `intact` rooms. */
+async function start(count: number, intact = 0) {
+  const { world, rules } = await startTestWorld();
+  const page = new ClientPage(world, 'ann');
+  const front = page.front();
+  const rooms = numbers(count).map(roomOf);
+  const online = (): Promise<unknown> =>
+    world.until(() => front.getSnapshot().connection === 'online');
+  const write = (names: readonly string[]): Promise<void> => {
+    for (const room of names) void front.room(room).publish(messages, { value: room });
+    return world.result(front.flush());
+  };
+  await page.lead();
+  await write(rooms.slice(0, intact));
+  const restore = await backUp(world);
+  await write(rooms.slice(intact));
+  page.setOffline(true);
+  await restore();
+  page.sent.length = 0;
+  const sent = (type: 'verify' | 'write'): string[] =>
+    page.sent.flatMap((message) => (message.type === type ? message.room : []));
+  return {
+    ...{ world, rules, page, front, rooms, sent, online },
+    comeBack: (): Promise<unknown> => (page.setOffline(false), online()),
+    async missing(): Promise<string[]> {
+      const lengths = await world.result(
+        Promise.all(
+          rooms.map(
+            async (room) => (await world.servers[0]!.server!.room(room).read(messages)).length,
+          ),
+        ),
+      );
+      return rooms.filter((_, at) => lengths[at] !== 1);
+    },
+    /** The next connection gets only so many answers to `verify`. */
+    answerOnly(answers: number): void {
+      page.onConnection = (connection) => {
+        page.onConnection = () => {};
+        holdMessages(connection, ({ type }) => type === 'verified' && answers-- <= 0);
+      };
+    },
+  };
+}
+
+describe('after a restore', () => {
+  it.each([
+    [200, 4_000],
+    [2_000, 20_000],
+  ])(
+    'the lost writes of %i rooms are back after %i ms',
+    async (count, limitMs) => {
+      const { world, page, comeBack, missing } = await start(count);
+      await comeBack();
+      await world.wait(limitMs);
+      expect([(await missing()).length, page.errors]).toEqual([0, []]);
+    },
+    120_000,
+  );
+
+  it('the server proves the end of its log once, and not for each room', async () => {
+    const { world, page, front, rooms, comeBack, sent } = await start(400);
+    await comeBack();
+    const startMs = world.scheduler.nowMs;
+    await world.result(front.flush());
+    expect([sent('write').length, page.errors]).toEqual([rooms.length, []]);
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(3_000);
+  });
+
+  it('a room that is open goes first', async () => {
+    const { world, front, comeBack, sent } = await start(150);
+    watched(front.room(roomOf(100)).timeline(messages));
+    await comeBack();
+    await world.until(() => sent('verify').length > 0);
+    expect(sent('verify')[0]).toBe(roomOf(100));
+  });
+
+  it('a room that is opened meanwhile goes next', async () => {
+    const { world, front, comeBack, sent } = await start(400);
+    await comeBack();
+    await world.until(() => sent('verify').length > 10);
+    watched(front.room(roomOf(300)).timeline(messages));
+    await world.until(() => sent('verify').includes(roomOf(300)));
+    expect(sent('verify').indexOf(roomOf(300))).toBeLessThan(150);
+  });
+
+  it('a room whose right returns with an earlier lost write keeps its writes', async () => {
+    const { world, rules, page, comeBack, sent, missing } = await start(3);
+    rules.banned.add(`ann ${roomOf(2)}`);
+    await comeBack();
+    await world.until(() => sent('write').includes(roomOf(0)));
+    rules.banned.clear();
+    await world.wait(5_000);
+    expect([await missing(), page.errors]).toEqual([[], []]);
+  });
+
+  it('`flush` waits for all lost writes, also before the first answer', async () => {
+    const { world, front, comeBack, missing } = await start(100, 70);
+    await comeBack();
+    await world.result(front.flush());
+    expect(await missing()).toEqual([]);
+  });
+
+  it('the count for a sign-out has every lost write that is not back', async () => {
+    const { world, front, comeBack, missing } = await start(100, 70);
+    await comeBack();
+    const { pending, unverified } = await world.result(front.verifiedUnsent());
+    await world.result(front.close());
+    expect(unverified).toBe(0);
+    expect((await missing()).length).toBeLessThanOrEqual(pending);
+  });
+
+  it('a known loss counts until all rooms are verified, also offline and with the next session', async () => {
+    const { world, page, front, comeBack, answerOnly, missing } = await start(30);
+    const counted = (): Promise<unknown> => world.result(front.verifiedUnsent());
+    const expected = { pending: 0, refused: 0, unverified: 26 };
+    answerOnly(4);
+    await comeBack();
+    let isFlushed = false;
+    void front.flush().then(() => (isFlushed = true));
+    expect(await counted()).toEqual(expected);
+    page.setOffline(true);
+    await world.until(() => front.getSnapshot().connection === 'offline');
+    expect(await counted()).toEqual(expected);
+    page.crash();
+    await page.lead();
+    expect([await counted(), isFlushed]).toEqual([expected, false]);
+    await comeBack();
+    await world.until(() => isFlushed);
+    expect(await missing()).toEqual([]);
+  });
+});
+
+describe('without a loss', () => {
+  const NOTHING = { pending: 0, refused: 0, unverified: 0 };
+
+  it('a page asks about ten rooms a second, and `flush` needs only one answer', async () => {
+    const { world, front, comeBack, sent } = await start(100, 100);
+    await comeBack();
+    await world.result(front.flush());
+    expect(sent('verify')).toEqual([roomOf(99)]);
+    await world.wait(3_000);
+    expect(sent('verify').length).toBeLessThanOrEqual(22);
+  });
+
+  it('a sign-out has all rooms verified at once, and does not wait offline', async () => {
+    const { world, front, rooms, comeBack, sent } = await start(100, 100);
+    for (const expected of [[], rooms]) {
+      const startMs = world.scheduler.nowMs;
+      expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+      expect(world.scheduler.nowMs - startMs).toBeLessThan(500);
+      expect(sent('verify').sort()).toEqual([...expected].sort());
+      await comeBack();
+    }
+  });
+
+  it('a sign-out goes on if the server does not answer', async () => {
+    const { world, front, comeBack, answerOnly } = await start(3, 3);
+    answerOnly(0);
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+  });
+});
+
+it('a tab does not wait for a session that tells nothing of its verification', async () => {
+  const { world, page, front, comeBack, answerOnly } = await start(30);
+  answerOnly(4);
+  await comeBack();
+  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 26 });
+  const asOfEarlierRelease = (message: ToFront): ToFront =>
+    message.type === 'status' ? { ...message, unverified: undefined } : message;
+  const sessionEnd = page.session!.attach((all) => frontEnd.receive(all.map(asOfEarlierRelease)));
+  const frontEnd: ReturnType<RoomFront['attach']> = front.attach(sessionEnd.receive);
+  await world.result(front.flush());
+  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 0 });
+});
