@@ -366,7 +366,7 @@ export interface RoomClient extends LiveStore<RoomsSnapshot>, AsyncDisposable {
   room(name: string): Room;
   /** As `onRefused` of a room, for all rooms. If nobody listens, a refusal goes to `onError`. */
   onRefused(listener: (write: RefusedWrite) => void): () => void;
-  /** Resolves when the server has accepted or refused all writes that were made so far. */
+  /** Resolves when the server has accepted or refused all writes that were made so far, also those that a restore is found to have lost. */
   flush(options?: WaitOptions): Promise<void>;
   /** Connects at once, for example after the user has signed in again. */
   resume(): void;

@@ -75,6 +75,26 @@ describe('after a restore', () => {
     expect(world.scheduler.nowMs - startMs).toBeLessThan(3_000);
   });
 
+  it('the page does not read all kept writes for each room', async () => {
+    const { world, page, front, rooms, comeBack } = await start(200);
+    const { transact } = page.storage;
+    let listed = 0;
+    page.storage.transact = (mode, work) =>
+      transact(mode, (transaction) =>
+        work({
+          ...transaction,
+          async list(table, ...rest) {
+            const values = await transaction.list(table, ...rest);
+            if (table === 'kept') listed += values.length;
+            return values;
+          },
+        }),
+      );
+    await comeBack();
+    await world.result(front.flush());
+    expect(listed).toBeLessThanOrEqual(2 * rooms.length);
+  });
+
   it('a room that is open goes first', async () => {
     const { world, front, comeBack, sent } = await start(150);
     watched(front.room(roomOf(100)).timeline(messages));

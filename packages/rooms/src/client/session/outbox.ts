@@ -120,7 +120,9 @@ export class Outbox {
 
   /** Newest first. */
   keptIn(lane: KeptLane): Promise<KeptWrite[]> {
-    return this.#storage.transact('read', (transaction) => this.#kept.list(transaction, lane));
+    return this.#storage.transact('read', (transaction) =>
+      this.#kept.listByIndex(transaction, lane),
+    );
   }
 
   /** Resolves when it is stored. */
@@ -171,6 +173,8 @@ export class Outbox {
   /** Removes the writes that were kept before this time. */
   expire(beforeMs: number): void {
     this.#kept.expiryMs = beforeMs;
+    // A round of verifications ends with this call.
+    this.#kept.index = undefined;
     // No review would find their text any more.
     this.forget(
       (write) =>

@@ -33,6 +33,8 @@ export class KeptWrites {
   expiryMs: number | undefined;
   /** While it is set, half of the space is being freed. */
   isCrowded = false;
+  /** By `laneKeyOf`, the places of the writes up to `after`. Some of them may be empty by now. */
+  index: { after: number; readonly places: Map<string, Set<number>> } | undefined;
   readonly #budgetBytes: number;
 
   constructor(lanes: readonly KeptLane[], budgetBytes: number) {
@@ -45,6 +47,21 @@ export class KeptWrites {
     return ((await transaction.list(KEPT)) as KeptWrite[])
       .filter(({ room, topic }) => room === lane.room && topic === lane.topic)
       .reverse();
+  }
+
+  /** As `list`, for a caller that goes through all lanes. Only the first call reads the writes of the others. */
+  async listByIndex(transaction: StorageTransaction, lane: KeptLane): Promise<KeptWrite[]> {
+    const index = (this.index ??= { after: -1, places: new Map<string, Set<number>>() });
+    const { after, places } = index;
+    for (const write of (await transaction.list(KEPT, undefined, { after })) as KeptWrite[]) {
+      const key = laneKeyOf(write);
+      places.set(key, (places.get(key) ?? new Set<number>()).add(write.place));
+      index.after = write.place;
+    }
+    const writes = await Promise.all(
+      Array.from(places.get(laneKeyOf(lane)) ?? [], (place) => transaction.get(KEPT, place)),
+    );
+    return (writes.filter(Boolean) as KeptWrite[]).reverse();
   }
 
   /** Also removes the oldest writes, as far as they have expired or their space is needed. */
