@@ -67,18 +67,23 @@ describe('a lost write on a row that a lost write has made private', () => {
     ]);
   });
 
-  it('waits, too, if its call has read more rows than a proof lists', async () => {
-    const { ann, bob, accepted, shownTo, restore } = await start();
-    await accepted(ann.room.update(tasks, 'a', { isPrivate: true }));
-    for (let n = 0; n < 10; n++)
-      await accepted(bob.room.publish(tasks, { key: `other${n}`, value: {} }));
-    await accepted(bob.room.mutate(renameAfterMany, SECRET));
-    await restore();
-    await bob.comeBack();
-    expect(await shownTo('cat')).not.toContain(SECRET);
-    await ann.comeBack();
-    expect([await shownTo('ann'), bob.refusals()]).toEqual([expect.stringContaining(SECRET), []]);
-  });
+  // With one of these numbers, Bob's rows return at their former offsets.
+  it.each([1, 2, 3])(
+    'waits, too, if its call has read more rows than a proof lists (%i)',
+    async (count) => {
+      const { ann, bob, accepted, shownTo, restore } = await start();
+      for (let n = 0; n < count; n++)
+        await accepted(ann.room.update(tasks, 'a', { isPrivate: true, title: `${n}` }));
+      for (let n = 0; n < 10; n++)
+        await accepted(bob.room.publish(tasks, { key: `other${n}`, value: {} }));
+      await accepted(bob.room.mutate(renameAfterMany, SECRET));
+      await restore();
+      await bob.comeBack();
+      expect(await shownTo('cat')).not.toContain(SECRET);
+      await ann.comeBack();
+      expect([await shownTo('ann'), bob.refusals()]).toEqual([expect.stringContaining(SECRET), []]);
+    },
+  );
 
   it('does not wait if it leaves the same row without that write', async () => {
     const { ann, bob, accepted, shownTo, restore } = await start();

@@ -192,13 +192,13 @@ async function presenceOf(
   let presence: Presence = 'present';
   for (const version of needed) {
     if (tags.delete(version.tag) || (await wasResent(partition, room, version))) continue;
-    if (await hasSurvived(partition, room, version, acceptedMs)) continue;
+    if (await hasSurvived(partition, room, version, acceptedMs, true)) continue;
     if (!version.isResendable) return 'lost';
     presence = 'awaited';
   }
   const oldest = first.hasMore ? first.listed.at(-1)! : undefined;
   // The versions that are not listed may be lost. Only the digest of all can show that they are back.
-  if (oldest && !(await hasSurvived(partition, room, oldest, acceptedMs))) return 'awaited';
+  if (oldest && !(await hasSurvived(partition, room, oldest, acceptedMs, false))) return 'awaited';
   // The write did not meet such a row then, so a lost write had deleted or changed it.
   const isOutdated = (row: LogRecord): boolean =>
     row.acceptedMs < acceptedMs && row.offset > (oldest?.offset ?? -1);

@@ -9,18 +9,25 @@ export const wasResent = (
 ): Promise<boolean> =>
   partition.ask(({ writes }) => typeof writes.find(room, resentVersionKeyOf(tag), 0) === 'object');
 
-/** Whether the log has not been restored to a point in front of this version, which existed at the time `atMs`. */
+/**
+ * Whether the log has not been restored to a point in front of this version, which existed at the time `atMs`.
+ *
+ * @param mayBeResent - whether the version also counts if it has returned at its former offset. That shows nothing about earlier ones.
+ */
 export async function hasSurvived(
   partition: FollowedPartition,
   room: string,
   { offset, tag }: RowVersion,
   atMs: number,
+  mayBeResent: boolean,
 ): Promise<boolean> {
   // If compaction has removed the version, any later record from that time proves it.
   for (let step = 0; offset + step < partition.nextOffset; step = 2 * step + 1) {
     const [record] = await partition.readAll([offset + step]);
     if (record === undefined || record.mark === 'gap') continue;
-    return step === 0 ? record.room === room && tagOf(record) === tag : record.timestampMs <= atMs;
+    const isOld = record.timestampMs <= atMs;
+    if (step > 0) return isOld;
+    return record.room === room && tagOf(record) === tag && (isOld || mayBeResent);
   }
   return false;
 }
