@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
 import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
+import { startClient } from '../workload/client-host.ts';
 
 const roomOf = (number: number): string => `team/${number}`;
 
@@ -127,6 +128,37 @@ describe('after a restore', () => {
     await comeBack();
     await world.result(front.flush());
     expect(await missing()).toEqual([]);
+  });
+
+  it('`flush` waits for a lost write that has become pending behind a later one', async () => {
+    const { world, page, front, comeBack } = await start(1);
+    page.onConnection = (connection) => holdMessages(connection, ({ type }) => type === 'written');
+    await comeBack();
+    let isFlushed = false;
+    void front.flush().then(() => (isFlushed = true));
+    await world.wait(1);
+    await world.result(front.room(roomOf(1)).publish(messages, { value: 'later' }));
+    await world.wait(3_000);
+    expect([front.getSnapshot().pending, isFlushed]).toEqual([2, false]);
+  });
+
+  it('a new write is settled while a slow storage is busy with other rooms', async () => {
+    const { world, page, front, comeBack, sent } = await start(400);
+    const { transact } = page.storage;
+    const { clock } = startClient(world.environment, 'disk', 'disk').cluster.host;
+    page.storage.transact = async (mode, work) => {
+      if (mode === 'strict') await new Promise<void>((resolve) => clock.setTimeout(resolve, 10));
+      return transact(mode, work);
+    };
+    await comeBack();
+    await world.until(() => sent('write').length > 10);
+    await world.result(
+      front
+        .room(roomOf(400))
+        .publish(messages, { value: 'new' })
+        .then((write) => write.settled()),
+    );
+    expect(sent('write').length).toBeLessThan(200);
   });
 
   it('the count for a sign-out has every lost write that is not back', async () => {
