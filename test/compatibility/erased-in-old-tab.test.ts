@@ -22,7 +22,12 @@ const appOf = (versions: object, hasView: boolean): App =>
   });
 
 describe.each([false, true])('with a view: %s', (hasView) => {
-  it.each([false, true])('a tab drops an erased row (offline: %s)', async (isOffline) => {
+  it.each([
+    [false, 'its own'],
+    [true, 'its own'],
+    [false, 'a later'],
+    [true, 'a later'],
+  ])('a tab drops an erased row (offline: %s) with %s session', async (isOffline, session) => {
     const world = await startBoard(appOf({}, hasView), { servers: 1 });
     const node = world.servers[0]!;
     for (const author of ['ann', 'bob']) {
@@ -30,6 +35,7 @@ describe.each([false, true])('with a view: %s', (hasView) => {
       await world.result(node.server!.room('firm').publish('notes', row));
     }
     const page = new ClientPage(world, 'tim');
+    const { client: present } = page;
     page.client = earlier;
     const room = page.front().room('firm');
     const notes = earlier.topic<{ text: string }>('notes', OPTIONS);
@@ -38,6 +44,7 @@ describe.each([false, true])('with a view: %s', (hasView) => {
     for (const store of [rows, list]) store.subscribe(() => {});
     const shown = (): string[] =>
       [...rows.getSnapshot().rows.values(), ...list.getSnapshot().rows].map((it) => it.value.text);
+    if (session === 'a later') page.client = present;
     await page.lead();
     await world.until(() => shown().length === 4);
     node.kill();

@@ -159,6 +159,8 @@ interface CopyWant {
   readonly restoredAt?: number | undefined;
   /** A preloaded answer that has proved a restore to the tab, for a view that has no seed. */
   readonly undoneBy?: Reached | undefined;
+  /** The front acts on `erasedAt`. One of 0.3.0 does not. */
+  readonly heedsErasures?: true;
   /** The front needs no records. A session of an earlier version sends them anyway. */
   readonly isHidden?: boolean;
   /** The session removes it when it has no more use. A session of an earlier version ignores it. */

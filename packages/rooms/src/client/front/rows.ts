@@ -200,7 +200,7 @@ export class RowsStore<V> extends View<V, RowsSnapshot<V>> implements Rows<V> {
   protected want(): Want<'rows'> {
     const seen = this.#lastSeen();
     const seenOffset = Math.max(seen.seenOffset, this.#checkedOffset ?? this.marks.lastOffset);
-    return { kind: 'rows', ...this.lane, ...seen, seenOffset };
+    return { kind: 'rows', ...this.lane, ...seen, seenOffset, heedsErasures: true };
   }
 
   protected override follow(): Wanted {

@@ -1,4 +1,5 @@
 /** Decides what each view hears of a copy. It withholds the records from a view that shows better ones, or must not show these. */
+import { versionOf } from '@odradek/client/versions';
 import type { Failure } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
@@ -39,10 +40,12 @@ export interface CopyState {
   readonly marks: Omit<CopyChange, 'isFirst' | 'records' | 'hasOlder'>;
 }
 
-interface ViewedCopy {
+interface ViewedCopy<K extends 'events' | 'rows'> {
   readonly stored: StoredCopy;
   losesTie(seed: Seed | undefined): boolean;
   progress(isStuck: boolean): CopyUpdate['progress'];
+  /** Takes the view out of `emptied` after a moment, and tells it again. */
+  tellLater(interest: Interest<K>): void;
 }
 
 export class CopyViews<K extends 'events' | 'rows'> {
@@ -52,13 +55,17 @@ export class CopyViews<K extends 'events' | 'rows'> {
   readonly showing = new WeakSet<Interest<K>>();
   /** The `completeAtMs` of what each view shows. */
   readonly shownAtMs = new WeakMap<Interest<K>, number | undefined>();
+  /** The views of 0.3.0 that have just been emptied because of an erasure. */
+  readonly emptied = new WeakSet<Interest<K>>();
+  /** The last erasure for which each of them was looked at. */
+  readonly #erasedAt = new WeakMap<Interest<K>, number>();
   /** How far the preloaded records of a view have come. It outlasts the seed. */
   readonly #preloaded = new WeakMap<Interest<K>, Reached>();
   readonly #server: ServerLink;
   readonly #room: RoomState;
-  readonly #copy: ViewedCopy;
+  readonly #copy: ViewedCopy<K>;
 
-  constructor(server: ServerLink, room: RoomState, copy: ViewedCopy) {
+  constructor(server: ServerLink, room: RoomState, copy: ViewedCopy<K>) {
     this.#server = server;
     this.#room = room;
     this.#copy = copy;
@@ -109,6 +116,13 @@ export class CopyViews<K extends 'events' | 'rows'> {
     const progress = this.#copy.progress(isFirstLoad && isUnreachable);
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);
+    if (this.emptied.has(interest)) return;
+    if (this.#mayKeepErased(interest, marks, first)) {
+      for (const views of [this.stale, this.emptied]) views.add(interest);
+      const change = { ...marks, isFirst: true, records: [], hasOlder: false, lastOffset: -1 };
+      interest.tell({ ...state, change, isReady: false, fill: 'loading', completeAtMs: undefined });
+      return this.#copy.tellLater(interest);
+    }
     this.stale.delete(interest);
     this.showing.add(interest);
     // A query gets the stored rows while it still shows better preloaded ones. The next `follow` has to begin with those.
@@ -117,6 +131,20 @@ export class CopyViews<K extends 'events' | 'rows'> {
     if (isAsking || !(isOvertaken || this.#copy.losesTie(want.seed))) want.seed = undefined;
     const content = isStale ? first() : { records, hasOlder: false };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
+  }
+
+  /** A front of 0.3.0 keeps showing a row that a newer version has replaced, even if that was an erasure. True once for each. */
+  #mayKeepErased(
+    interest: Interest<K>,
+    { erasedAt = -1 }: CopyState['marks'],
+    first: ViewState['first'],
+  ): boolean {
+    const { heedsErasures, seenOffset } = interest.want;
+    if (heedsErasures || erasedAt < 0) return false;
+    const before = this.#erasedAt.get(interest) ?? seenOffset;
+    this.#erasedAt.set(interest, erasedAt);
+    const hasRows = seenOffset >= 0 || this.showing.has(interest);
+    return hasRows && erasedAt > before && first().records.some((it) => versionOf(it) !== 1);
   }
 
   /**

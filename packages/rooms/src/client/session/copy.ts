@@ -34,6 +34,9 @@ type Phase = 'reading' | 'behind' | 'replacing' | 'live' | 'closed';
 /** A load of more records has a progress, and so has a first load that was cut. */
 const SHORT_LOAD = 500;
 
+/** A tab shows only the last of the changes that arrive together. */
+const EMPTY_MS = 100;
+
 export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
   readonly stored: StoredCopy;
   protected readonly name: CopyName;
@@ -93,6 +96,11 @@ export abstract class Copy<K extends CopyKind = CopyKind> extends Part<K> {
       stored: this.stored,
       losesTie: (seed) => this.#losesTie(seed),
       progress: (isStuck) => this.#progress(isStuck),
+      tellLater: (interest) =>
+        void context.clock.setTimeout(() => {
+          this.#views.emptied.delete(interest);
+          if (this.interests.has(interest)) this.#tellOne(interest, []);
+        }, EMPTY_MS),
     });
     this.stale = this.#views.stale;
     void this.#open();

@@ -124,6 +124,7 @@ export class Answer {
         room: room.name,
         topic: name,
         seenOffset: this.arrivedOffset,
+        heedsErasures: true,
         seenAtMs: this.#viewedAtMs,
         restoredAt: floors.restoredAt,
         undoneBy: floors.undoneBy,

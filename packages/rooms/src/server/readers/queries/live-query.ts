@@ -413,7 +413,8 @@ export class LiveQuery
   }
 
   get #mayKeepErasedRows(): boolean {
-    return !!this.#query.selection?.limit && mayKeepErasedRows(this.parts, this.#sender.wishes);
+    const { selection, isWatch } = this.#query;
+    return !!selection?.limit && !isWatch && mayKeepErasedRows(this.parts, this.#sender.wishes);
   }
 
   /** The page has to ask again. Rows that came right behind the reset would reach its tabs before these have shown the empty copy. */
