@@ -42,15 +42,10 @@ export class UnsentRecords extends ClientError {
   /** The sum of `pending`, `refused` and `unverified`. */
   readonly count: number;
 
-  constructor({
-    pending,
-    refused,
+  constructor(
+    { pending, refused }: { readonly pending: number; readonly refused: number },
     unverified = 0,
-  }: {
-    readonly pending: number;
-    readonly refused: number;
-    readonly unverified?: number;
-  }) {
+  ) {
     const rooms = unverified ? `, ${unverified} rooms not checked since a restore` : '';
     super(
       `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,

@@ -138,11 +138,8 @@ export class UserData {
     const counts = await this.unsent();
     const sum = (field: keyof Unsent): number =>
       counts.reduce((total, each) => total + (each[field] ?? 0), 0);
-    const unsent = new UnsentRecords({
-      pending: sum('pending'),
-      refused: sum('refused'),
-      unverified: sum('unverified'),
-    });
+    const records = { pending: sum('pending'), refused: sum('refused') };
+    const unsent = new UnsentRecords(records, sum('unverified'));
     if (unsent.count > 0 && !(unsent.count <= count)) throw unsent;
   }
 
