@@ -9,7 +9,7 @@ import { tokenOf, useStage } from './stage.ts';
 
 const stage = useStage();
 
-/** The server reports the loss of one write, and gives no further answer about kept or resent writes. */
+/** The server reports the loss of one write, and gives no further answer about kept writes. */
 function loseOneWrite(connection: Connection): void {
   let answers = 0;
   const start = connection.start.bind(connection);
@@ -21,13 +21,10 @@ function loseOneWrite(connection: Connection): void {
         handler.onBytes(Buffer.from(text, 'latin1'), true);
       },
     });
-  holdMessages(
-    connection,
-    ({ type }) => type === 'written' || (type === 'verified' && answers++ > 0),
-  );
+  holdMessages(connection, ({ type }) => type === 'verified' && answers++ > 0);
 }
 
-it('counts the lost writes, and the rooms that it cannot verify', async () => {
+it('counts the rooms that it cannot verify after a loss', async () => {
   const url = `${stage.site.url}?token=${tokenOf('ann')}`;
   const options = { name: 'app', url, user: 'ann', storage: fileStorage(stage.folder()) };
   const { openRooms } = options.storage as unknown as RoomsOpener;
@@ -47,9 +44,9 @@ it('counts the lost writes, and the rooms that it cannot verify', async () => {
   await expect.poll(rooms.getSnapshot).toMatchObject({ connection: 'online' });
   await expect(rooms.signOut()).rejects.toMatchObject({
     name: 'UnsentRecords',
-    message: expect.stringContaining('2 rooms not checked since a restore'),
-    pending: 1,
-    unverified: 2,
+    message: expect.stringMatching(/3 rooms not checked since a restore.*`onError`/),
+    pending: 0,
+    unverified: 3,
     count: 3,
   });
   expect(await rooms.signOut({ discardUnsent: 3 })).toEqual({ isErased: true });

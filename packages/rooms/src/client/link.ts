@@ -280,10 +280,10 @@ export type ToSession =
   | { readonly type: 'resume' };
 
 /**
- * Which kept writes the server has not confirmed on this connection: even the newest, or only older ones. If a loss is
- * known, it is the number of their rooms, also while the session is offline.
+ * Which kept writes the server has not confirmed on this connection: even the newest, or some that are probably lost, or only
+ * older ones. `flush` does not wait for the last kind, which includes those whose verification takes too long or keeps failing.
  */
-export type Unverified = 'newest' | 'older' | number | undefined;
+export type Unverified = 'newest' | 'lost' | 'older' | undefined;
 
 export interface WritesChange {
   readonly type: 'writes';
@@ -318,6 +318,8 @@ export type ToFront =
       readonly lacksToken?: boolean;
       /** A session of an earlier version does not tell. */
       readonly unverified?: Unverified;
+      /** If a loss is known, the number of rooms that are not verified, also while the session is offline. */
+      readonly roomsAtRisk?: number | undefined;
     }
   | WritesChange
   | MessageOf<FromServer, 'erased'>

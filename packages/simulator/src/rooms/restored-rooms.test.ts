@@ -113,14 +113,137 @@ describe('after a restore', () => {
     expect(sent('verify').indexOf(roomOf(300))).toBeLessThan(150);
   });
 
-  it('a room whose right returns with an earlier lost write keeps its writes', async () => {
-    const { world, rules, page, comeBack, sent, missing } = await start(3);
+  it('the lost write that has told of the loss is not sent before older ones', async () => {
+    const { world, front, rooms, comeBack, sent } = await start(3);
+    await comeBack();
+    await world.result(front.flush());
+    expect(sent('write')).toEqual(rooms);
+  });
+
+  it.each([0, 300])(
+    'a room keeps its writes if its right returns %i ms after an earlier lost write',
+    async (delayMs) => {
+      const { world, rules, page, front, comeBack, sent, missing } = await start(3);
+      rules.banned.add(`ann ${roomOf(2)}`);
+      await comeBack();
+      await world.until(() => sent('write').includes(roomOf(0)));
+      await world.wait(delayMs);
+      rules.banned.clear();
+      await world.result(front.flush());
+      expect([await missing(), page.errors]).toEqual([[], []]);
+    },
+  );
+
+  it('a denied room is not given up while a lost write is unanswered', async () => {
+    const { world, rules, page, front, comeBack, missing } = await start(3);
+    let isHeld = true;
+    let deliver = (): boolean => false;
+    page.onConnection = (connection) => {
+      deliver = holdMessages(connection, ({ type }) => isHeld && type === 'written');
+    };
     rules.banned.add(`ann ${roomOf(2)}`);
     await comeBack();
-    await world.until(() => sent('write').includes(roomOf(0)));
+    await world.wait(6_000);
     rules.banned.clear();
-    await world.wait(5_000);
+    isHeld = false;
+    while (deliver());
+    await world.result(front.flush());
     expect([await missing(), page.errors]).toEqual([[], []]);
+  });
+
+  it('each denied room may bring back the right to the next', async () => {
+    const { world, rules, page, front, rooms, comeBack, sent, missing } = await start(5);
+    rules.read = (_, room) =>
+      room === rooms[0] || sent('write').includes(rooms[rooms.indexOf(room) - 1]!);
+    await comeBack();
+    await world.result(front.flush());
+    expect([await missing(), page.errors]).toEqual([[], []]);
+  });
+
+  it('rooms that stay denied are given up in a hurry', async () => {
+    const { world, rules, page, front, rooms, comeBack } = await start(100);
+    rules.read = () => false;
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 0 });
+    expect(page.errors.map((it) => it.errorName)).toEqual(rooms.map(() => 'RecordsLost'));
+  });
+
+  it.each([1, 20])('`flush` finds the loss in %i rooms if the first check fails', async (count) => {
+    const { world, rules, front, comeBack, missing } = await start(count);
+    let calls = 0;
+    rules.read = () => {
+      if (calls++ === 0) throw new Error('the database is starting');
+      return true;
+    };
+    await comeBack();
+    await world.result(front.flush());
+    expect(await missing()).toEqual([]);
+  });
+
+  it('`flush` finds the loss if the room of the newest write was deleted', async () => {
+    const { world, front, comeBack, missing } = await start(20);
+    await world.result(world.servers[0]!.server!.room(roomOf(19)).delete());
+    await comeBack();
+    await world.result(front.flush());
+    expect(await missing()).toEqual([roomOf(19)]);
+  });
+
+  it('`flush` finds the loss if the server lacks the topic of the newest write', async () => {
+    const { world, page, front, comeBack, missing } = await start(20);
+    page.onConnection = (connection) => {
+      const send = connection.send.bind(connection);
+      connection.send = (chunks) =>
+        send(
+          chunks.map((chunk) => {
+            const text = Buffer.from(chunk).toString('latin1');
+            const lane = `"room":"${roomOf(19)}","topic":"messages"`;
+            return Buffer.from(text.replace(lane, lane.replace('messages', 'unserved')), 'latin1');
+          }),
+        );
+    };
+    await comeBack();
+    await world.result(front.flush());
+    expect(await missing()).toEqual([roomOf(19)]);
+  });
+
+  it('a room that keeps failing does not hold `flush`, but counts for a sign-out', async () => {
+    const { world, rules, page, front, comeBack, missing } = await start(3, 1);
+    rules.read = (_, room) => {
+      if (room === roomOf(0)) throw new TypeError('project is undefined');
+      return true;
+    };
+    await comeBack();
+    let isFlushed = false;
+    void front.flush().then(() => (isFlushed = true));
+    await world.wait(20_000);
+    expect([isFlushed, await missing()]).toEqual([true, []]);
+    expect(page.errors[0]).toMatchObject({ errorName: 'Unavailable', room: roomOf(0) });
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 1 });
+  });
+
+  it('a known loss outlasts a reload, until all rooms are verified', async () => {
+    const { world, page, front, comeBack, answerOnly, missing } = await start(30);
+    const reload = async (former: RoomFront): Promise<RoomFront> => {
+      page.setOffline(true);
+      await world.result(former.close());
+      page.crash();
+      return page.front();
+    };
+    answerOnly(4);
+    await comeBack();
+    await world.result(front.verifiedUnsent());
+    const second = await reload(front);
+    let isFlushed = false;
+    void second.flush().then(() => (isFlushed = true));
+    expect(await world.result(second.verifiedUnsent())).toMatchObject({ unverified: 30 });
+    await page.lead();
+    expect(await world.result(second.verifiedUnsent())).toMatchObject({ unverified: 30 });
+    expect(isFlushed).toBe(false);
+    page.setOffline(false);
+    await world.until(() => isFlushed);
+    expect(await missing()).toEqual([]);
+    const third = await reload(second);
+    expect(await world.result(third.verifiedUnsent())).toMatchObject({ unverified: 0 });
   });
 
   it('`flush` waits for all lost writes, also before the first answer', async () => {
@@ -173,7 +296,7 @@ describe('after a restore', () => {
   it('a known loss counts until all rooms are verified, also offline and with the next session', async () => {
     const { world, page, front, comeBack, answerOnly, missing } = await start(30);
     const counted = (): Promise<unknown> => world.result(front.verifiedUnsent());
-    const expected = { pending: 0, refused: 0, unverified: 26 };
+    const expected = { pending: 0, refused: 0, unverified: 30 };
     answerOnly(4);
     await comeBack();
     let isFlushed = false;
@@ -214,6 +337,28 @@ describe('without a loss', () => {
     }
   });
 
+  it('`flush` waits at most 5 seconds for a read rule that hangs', async () => {
+    const { world, rules, front, comeBack } = await start(3, 3);
+    rules.read = (_, room) => room !== roomOf(2) || new Promise(() => {});
+    await comeBack();
+    const startMs = world.scheduler.nowMs;
+    await world.result(front.flush());
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(5_100);
+  });
+
+  it('`flush` does not wait for the answer of a session that has ended', async () => {
+    const { world, page, front, comeBack, answerOnly } = await start(3, 3);
+    answerOnly(0);
+    await comeBack();
+    let isFlushed = false;
+    void front.flush().then(() => (isFlushed = true));
+    await world.wait(100);
+    expect(isFlushed).toBe(false);
+    page.crash();
+    await world.wait(100);
+    expect(isFlushed).toBe(true);
+  });
+
   it('a sign-out goes on if the server does not answer', async () => {
     const { world, front, comeBack, answerOnly } = await start(3, 3);
     answerOnly(0);
@@ -226,9 +371,11 @@ it('a tab does not wait for a session that tells nothing of its verification', a
   const { world, page, front, comeBack, answerOnly } = await start(30);
   answerOnly(4);
   await comeBack();
-  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 26 });
+  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 30 });
   const asOfEarlierRelease = (message: ToFront): ToFront =>
-    message.type === 'status' ? { ...message, unverified: undefined } : message;
+    message.type === 'status'
+      ? { ...message, unverified: undefined, roomsAtRisk: undefined }
+      : message;
   const sessionEnd = page.session!.attach((all) => frontEnd.receive(all.map(asOfEarlierRelease)));
   const frontEnd: ReturnType<RoomFront['attach']> = front.attach(sessionEnd.receive);
   await world.result(front.flush());

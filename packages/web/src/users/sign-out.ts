@@ -52,8 +52,9 @@ export class UnsentRecords extends ClientError {
     readonly unverified?: number;
   }) {
     const rooms = unverified ? `, ${unverified} rooms not checked since a restore` : '';
+    const failing = unverified ? ' look in `onError` for rooms that cannot be checked,' : '';
     super(
-      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,
+      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`,${failing} discard unused files, or pass \`discardUnsent\``,
     );
     this.pending = pending;
     this.refused = refused;

@@ -49,6 +49,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #patterns: string | undefined;
   readonly #versions: Versions;
   readonly #verifying = new Waiting();
+  /** Undefined until a session has told it. */
+  #roomsAtRisk: number | undefined;
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -66,7 +68,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       },
       onRefused: (write, isFresh) => refusals.add(write, isFresh),
       onCancelled: (removed) => wants.send({ type: 'stored', removed }),
-      onUnverified: (isForAll) => wants.send({ type: 'verify', isForAll }),
+      onUnverified: () => wants.send({ type: 'verify', isForAll: false }),
       onCleared(unsent) {
         const reason = `the storage of rooms was cleared, with ${unsent} unsent writes`;
         report(new RoomError({ errorName: 'StorageCleared', reason }));
@@ -193,8 +195,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
       });
       timer.clear();
     }
-    const unverified = typeof mirror.unverified === 'number' ? mirror.unverified : 0;
-    return { ...(await publisher.unsent()), unverified };
+    const told = this.#roomsAtRisk;
+    const stored = await publisher.unsent();
+    return { ...stored, unverified: told ?? stored.unverified ?? 0 };
   }
 
   get outbox(): Pick<Publisher, 'unsent' | 'adopt'> {
@@ -226,9 +229,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #detach(): void {
+    const { wants, mirror } = this.#context;
     this.#link = undefined;
-    this.#context.wants.detach();
-    this.#context.mirror.delays = [];
+    wants.detach();
+    mirror.delays = [];
+    if (mirror.unverified === 'newest') mirror.setUnverified('older');
     if (this.#status.connection !== 'online') return;
     this.#status = { ...this.#status, connection: 'connecting' };
     this.#changed();
@@ -245,10 +250,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
         for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
-        this.#context.mirror.setUnverified(
-          message.unverified,
-          message.status.connection === 'online',
-        );
+        this.#roomsAtRisk = message.roomsAtRisk ?? 0;
+        this.#context.mirror.setUnverified(message.unverified);
         this.#verifying.check();
         return this.#changed();
       case 'writes':

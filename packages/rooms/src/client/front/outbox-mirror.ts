@@ -17,8 +17,8 @@ export interface MirrorListener {
   onCleared(unsent: number): void;
   /** The session does not know that this front has cancelled a write. */
   onCancelled(sequence: number): void;
-  /** The session should verify the newest kept write at once, or all of them. */
-  onUnverified(isForAll: boolean): void;
+  /** The session should verify the newest kept write at once. */
+  onUnverified(): void;
 }
 
 /** The outcome of one write, for those who hold its `RoomWrite`. */
@@ -156,15 +156,8 @@ export class OutboxMirror {
     return !!this.unverified && this.unverified !== 'older';
   }
 
-  /** A loss stays known until a session has verified all rooms, because the next session has not heard of it. */
-  setUnverified(unverified: Unverified, isOnline: boolean): void {
-    if (
-      typeof this.unverified !== 'number' ||
-      typeof unverified === 'number' ||
-      (isOnline && !unverified)
-    )
-      this.unverified = unverified;
-    else if (unverified) this.#listener.onUnverified(true);
+  setUnverified(unverified: Unverified): void {
+    this.unverified = unverified;
     this.#flushes.check();
   }
 
@@ -173,7 +166,7 @@ export class OutboxMirror {
     return this.#flushes.until(() => {
       if (writer !== this.writer) return true;
       if (this.#isClosed) throw new ClientClosed('the client is closed');
-      if (this.unverified === 'newest') this.#listener.onUnverified(false);
+      if (this.unverified === 'newest') this.#listener.onUnverified();
       if (this.isRecovering || this.#sequence < sequence) return undefined;
       // A lost write comes behind later ones.
       for (const pending of this.#pending.keys()) if (pending <= sequence) return undefined;

@@ -9,8 +9,8 @@ import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { noteClaims } from '../session/own-token.ts';
-import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
-import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
+import { KEPT_LANES, WRITES, countRooms, newHead, newWriter, readHead } from '../storage/format.ts';
+import type { Head, KeptLane, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
@@ -199,7 +199,7 @@ export class Publisher {
   }
 
   /** Counts in the storage, so the result includes what any tab has stored so far. */
-  async unsent(): Promise<{ readonly pending: number; readonly refused: number }> {
+  async unsent(): Promise<Unsent> {
     await this.#last;
     return countUnsent(this.#options.storage);
   }
@@ -212,7 +212,7 @@ export class Publisher {
     if (head === undefined) return;
     this.#wants.send({ type: 'stored' });
     const isKnown = head.writer === this.#mirror.writer && this.#mirror.counts().pending > 0;
-    if (head.pending > 0 || isKnown || this.#mirror.isRecovering)
+    if (head.pending > 0 || isKnown || head.hasLoss || this.#mirror.isRecovering)
       await this.#mirror.flushed(head.writer, head.sequence, options);
   }
 
@@ -412,13 +412,22 @@ export class Publisher {
   }
 }
 
-export async function countUnsent(
-  storage: RoomStorage,
-): Promise<{ readonly pending: number; readonly refused: number }> {
-  const { pending = 0, refused = 0 } =
-    (await storage.transact('read', readHead).catch(storageFailed)) ?? {};
-  return { pending, refused };
+interface Unsent {
+  readonly pending: number;
+  readonly refused: number;
+  /** Only if a loss is known: the rooms with kept writes. */
+  readonly unverified?: number;
 }
+
+export const countUnsent = (storage: RoomStorage): Promise<Unsent> =>
+  storage
+    .transact('read', async (transaction): Promise<Unsent> => {
+      const { pending = 0, refused = 0, hasLoss } = (await readHead(transaction)) ?? {};
+      if (!hasLoss) return { pending, refused };
+      const unverified = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
+      return { pending, refused, unverified };
+    })
+    .catch(storageFailed);
 
 const adoptedElsewhere = (): Promise<never> =>
   Promise.reject(

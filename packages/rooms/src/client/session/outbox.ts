@@ -65,6 +65,8 @@ export class Outbox {
   readonly receipts = new Map<number, StoredWrite>();
   /** As in `Head`. It is stored with the outcome of that write. */
   lastUndone: number;
+  /** As in `Head`. It is stored no later than the first lost write. */
+  hasLoss: true | undefined;
   readonly #kept: KeptWrites;
   readonly #revisions: (() => Promise<void>)[] = [];
   readonly #refused = new Map<number, StoredWrite>();
@@ -90,6 +92,7 @@ export class Outbox {
     this.#sequence = head.sequence;
     this.#cancelled = head.cancelled;
     this.lastUndone = head.lastUndone ?? 0;
+    this.hasLoss = head.hasLoss;
     this.#kept = new KeptWrites(lanes, options.keptBytes);
     this.#reading = new Chore(options, () => this.#read());
     this.#saving = new Chore(options, () => this.#save());
@@ -116,6 +119,12 @@ export class Outbox {
       (lane !== undefined && lane.oldest[0] <= sequence && sequence <= lane.newest[0]) ||
       [this.pending, this.#decided, this.#refused].some((writes) => writes.has(sequence))
     );
+  }
+
+  noteLoss(hasLoss: boolean): void {
+    if (hasLoss === !!this.hasLoss) return;
+    this.hasLoss = hasLoss || undefined;
+    this.#saving.request();
   }
 
   /** Newest first. */
@@ -389,7 +398,7 @@ export class Outbox {
         pending += 1;
         bytes += write.body!.length;
       }
-      writeHead(transaction, { ...head, pending, bytes });
+      writeHead(transaction, { ...head, pending, bytes, hasLoss: this.hasLoss });
       return onDone;
     });
     done();
@@ -477,13 +486,14 @@ export class Outbox {
         if (receipt === undefined) transaction.delete(WRITES, sequence);
         else transaction.put(WRITES, sequence, receipt);
       }
-      const { lastUndone } = this;
+      const { lastUndone, hasLoss } = this;
       const next = {
         ...head,
         pending,
         refused,
         bytes,
         cancelled,
+        hasLoss,
         ...(lastUndone && { lastUndone }),
       };
       writeHead(transaction, withHeld(next, -held));

@@ -8,7 +8,7 @@ import { messageOf } from '@odradek/client/client-errors';
 import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { Unverified } from '../link.ts';
-import { laneKeyOf, type KeptLane } from '../storage/format.ts';
+import { countRooms, laneKeyOf, type KeptLane } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
@@ -17,6 +17,10 @@ export const KEPT_MS = 7 * 86_400_000;
 /** Rooms that have nothing to write come after the joined ones, and one after the other. */
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
+/** For so long, `flush` waits to learn whether there is a loss. */
+const PROBE_MS = 5_000;
+/** The time that a resent write gets to bring a right back. */
+const RIGHTS_MS = 1_000;
 const AT_ONCE_MAX = 8;
 /** So many more in a hurry. A server takes 64 questions at once, and those of other parts count, too. */
 const HURRIED_MAX = 48;
@@ -27,10 +31,13 @@ type RecoveryContext = Pick<
   'clock' | 'random' | 'server' | 'outbox' | 'sender' | 'report'
 > & {
   isOpen(room: string): boolean;
-  /** `unverified` has changed. */
+  /** `unverified` or `roomsAtRisk` has changed. */
   onChange(): void;
 };
-type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'>;
+type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'> & {
+  /** The server does not have the topic. */
+  readonly isUnknown?: boolean;
+};
 
 /** The work of one connection. */
 interface Round {
@@ -40,48 +47,70 @@ interface Round {
   readonly running: Set<string>;
   /** The rooms that have failed since the last pause. */
   readonly resting: Set<string>;
+  /** How often each room has failed in a row. */
+  readonly failed: Map<string, number>;
   /** The rooms that were denied and have lost writes. They are asked again at the end, when the right may be back. */
   readonly postponed: Set<string>;
-  /** The room of the newest kept write, until it is answered. A restore loses the newest writes, so this one tells of it. */
-  newest?: string | undefined;
+  /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */
+  dueBefore?: number;
+  isLastCall?: boolean;
+  /**
+   * While it is open whether there is a loss: the rooms that may tell, each with its newest write, in that order. A restore
+   * loses the newest writes, so one that has survived answers for all older ones.
+   */
+  probes: Map<string, number>;
   isHurried?: boolean;
   failures: number;
-  /** Counts the calls of `repeat`. An answer from before one does not verify its room. */
-  repeats: number;
 }
 
+const keepsFailing = ({ failed }: Round, room: string): boolean =>
+  (failed.get(room) ?? 0) > FAILURES_BEFORE_REPORT;
+
+const probeOf = ({ probes, failed }: Round): string | undefined =>
+  [...probes.keys()].filter((room) => !failed.has(room)).at(-1);
+
 export class Recovery {
+  /** How many rooms are not verified since a loss was found. It outlasts the connection. */
+  roomsAtRisk: number;
   readonly #context: RecoveryContext;
   readonly #delays: Delays;
   readonly #pacing: Timer;
   readonly #resting: Timer;
+  readonly #probing: Timer;
+  readonly #postponing: Timer;
   #round: Round | undefined;
-  /** How many rooms are not verified since a loss was found. It outlasts the connection. */
-  #roomsAtRisk = 0;
-  #told: Unverified;
+  #told: string;
 
   constructor(context: RecoveryContext, delays: Delays) {
+    const { clock, outbox } = context;
     this.#delays = delays;
     this.#context = context;
-    this.#pacing = new Timer(context.clock);
-    this.#resting = new Timer(context.clock);
+    this.#pacing = new Timer(clock);
+    this.#resting = new Timer(clock);
+    this.#probing = new Timer(clock);
+    this.#postponing = new Timer(clock);
+    this.roomsAtRisk = outbox.hasLoss ? countRooms(outbox.lanes.values()) : 0;
+    this.#told = this.#news;
   }
 
   get unverified(): Unverified {
     const { server, outbox } = this.#context;
     const round = this.#round;
-    if (this.#roomsAtRisk > 0) return this.#roomsAtRisk;
-    // The fronts hear of a connection before its round begins.
-    if (round === undefined)
+    if (round === undefined) {
+      if (this.roomsAtRisk > 0) return 'lost';
+      // The fronts hear of a connection before its round begins.
       return server.welcome?.verifies && outbox.lanes.size > 0 ? 'newest' : undefined;
-    if (round.newest !== undefined) return 'newest';
+    }
+    if (this.roomsAtRisk > 0)
+      for (const room of round.due) if (!keepsFailing(round, room)) return 'lost';
+    if (round.probes.size > 0) return 'newest';
     return round.due.size > 0 ? 'older' : undefined;
   }
 
   start(): void {
     const { server } = this.#context;
     if (server.welcome!.verifies !== true) {
-      this.#roomsAtRisk = 0;
+      this.roomsAtRisk = 0;
       this.#tell();
       return this.#expire();
     }
@@ -90,9 +119,10 @@ export class Recovery {
       urgent: new Set(),
       running: new Set(),
       resting: new Set(),
+      failed: new Map(),
       postponed: new Set(),
+      probes: new Map(),
       failures: 0,
-      repeats: 0,
     };
     this.repeat();
   }
@@ -102,15 +132,24 @@ export class Recovery {
     const { outbox } = this.#context;
     const round = this.#round;
     if (round === undefined) return;
-    round.repeats++;
-    const lanes = [...outbox.lanes.values()].sort((one, other) => one.newest[0] - other.newest[0]);
-    for (const room of [...lanes.map((lane) => lane.room), ...outbox.unsavedRooms()]) {
+    const probes = new Map<string, number>();
+    const add = (room: string, sequence: number): void => {
       round.due.add(room);
-      round.newest = room;
-    }
+      probes.delete(room);
+      if (this.roomsAtRisk === 0) probes.set(room, sequence);
+    };
+    const lanes = [...outbox.lanes.values()].sort((one, other) => one.newest[0] - other.newest[0]);
+    for (const { room, newest } of lanes) add(room, newest[0]);
+    for (const room of outbox.unsavedRooms()) add(room, Infinity);
+    round.probes = probes;
+    round.isLastCall = false;
+    this.#probing.set(PROBE_MS, () => {
+      probes.clear();
+      this.#tell();
+    });
     if (round.due.size > 0)
       this.#pacing.set(FIRST_MS, () => {
-        if (round.newest === undefined || [...round.due].some(this.#context.isOpen)) this.#pace();
+        if (probes.size === 0 || [...round.due].some(this.#context.isOpen)) this.#pace();
         this.hurry(false);
       });
     this.#tell();
@@ -121,7 +160,8 @@ export class Recovery {
     const round = this.#round;
     if (!round?.due.size) return;
     round.isHurried ||= isForAll;
-    if (round.newest !== undefined) round.urgent.add(round.newest);
+    const probe = probeOf(round);
+    if (probe !== undefined) round.urgent.add(probe);
     this.proceed();
   }
 
@@ -129,6 +169,7 @@ export class Recovery {
     this.#round = undefined;
     this.#pacing.clear();
     this.#resting.clear();
+    this.#postponing.clear();
     this.#tell();
   }
 
@@ -159,7 +200,8 @@ export class Recovery {
     const round = this.#round;
     if (round === undefined) return;
     const { urgent, running, resting } = round;
-    const hurriedMax = round.isHurried || this.#roomsAtRisk > 0 ? HURRIED_MAX : 0;
+    this.#awaitRights(round);
+    const hurriedMax = round.isHurried || this.roomsAtRisk > 0 ? HURRIED_MAX : 0;
     if (urgent.size + hurriedMax === 0) return;
     const unsaved = this.#context.outbox.unsavedRooms();
     const begin = (rooms: Iterable<string>, runningMax: number): void => {
@@ -184,16 +226,42 @@ export class Recovery {
     );
   }
 
+  /** Asks the postponed rooms again when all other lost writes are answered. Their own may bring further rights back. */
+  #awaitRights(round: Round): void {
+    const { due, postponed } = round;
+    const isTime =
+      postponed.size > 0 &&
+      [...due].every((room) => postponed.has(room) || keepsFailing(round, room)) &&
+      [...this.#context.outbox.pending.values()].every((it) => !it.acceptedMs || due.has(it.room));
+    if (!isTime) this.#postponing.clear();
+    else if (!this.#postponing.isSet)
+      this.#postponing.set(RIGHTS_MS, () => {
+        round.isLastCall = due.size === round.dueBefore;
+        round.dueBefore = due.size;
+        for (const room of postponed) round.urgent.add(room);
+        postponed.clear();
+        this.proceed();
+      });
+  }
+
+  get #news(): string {
+    return `${this.unverified}${this.roomsAtRisk}`;
+  }
+
   #tell(): void {
-    if (this.#round && this.#roomsAtRisk > 0) this.#roomsAtRisk = this.#round.due.size;
+    const round = this.#round;
+    if (round && this.roomsAtRisk > 0) this.roomsAtRisk = round.due.size;
+    if (!round?.probes.size) this.#probing.clear();
+    this.#context.outbox.noteLoss(this.roomsAtRisk > 0);
     const before = this.#told;
-    this.#told = this.unverified;
+    this.#told = this.#news;
     if (this.#told !== before) this.#context.onChange();
   }
 
   #noteLoss(round: Round): void {
     if (round !== this.#round) return;
-    this.#roomsAtRisk = round.due.size;
+    this.roomsAtRisk = round.due.size;
+    round.probes.clear();
     this.#tell();
     this.proceed();
   }
@@ -204,31 +272,32 @@ export class Recovery {
   }
 
   #pace(): void {
-    const round = this.#round!;
-    const { due, urgent, running } = round;
-    const waiting = this.#waiting(round);
-    const next =
-      waiting.find(this.#context.isOpen) ??
-      waiting.at(-1) ??
-      [...due].find((room) => running.size === 0 && !urgent.has(room));
+    const waiting = this.#waiting(this.#round!);
+    const next = waiting.find(this.#context.isOpen) ?? waiting.at(this.roomsAtRisk > 0 ? 0 : -1);
     if (next !== undefined) this.holds(next);
   }
 
   async #verifyRoom(round: Round, room: string): Promise<void> {
     const { outbox, sender, random, report } = this.#context;
-    const { repeats } = round;
+    const { probes, failed } = round;
+    const isProbe = room === probeOf(round);
     round.running.add(room);
     try {
-      let isPostponed = false;
+      let isPutOff = false;
       for (const lane of [...outbox.lanes.values()])
-        if (lane.room === room) isPostponed ||= await this.#verifyLane(round, lane);
-      if (repeats === round.repeats) {
+        if (lane.room === room) isPutOff ||= await this.#verifyLane(round, lane);
+      // An answer from before `repeat` does not verify its room.
+      if (probes === round.probes) {
         round.urgent.delete(room);
-        if (!isPostponed) round.due.delete(room);
+        if (!isPutOff) round.due.delete(room);
       }
+      if (!isPutOff) round.postponed.delete(room);
+      probes.delete(room);
+      failed.delete(room);
       this.#delays.end(room);
     } catch (error) {
       if (round !== this.#round) return;
+      failed.set(room, (failed.get(room) ?? 0) + 1);
       round.resting.add(room);
       round.urgent.add(room);
       const reason = `earlier writes cannot be verified, so new ones wait: ${messageOf(error)}`;
@@ -243,29 +312,32 @@ export class Recovery {
     }
     if (round !== this.#round) return;
     round.running.delete(room);
-    if (round.newest === room && repeats === round.repeats) round.newest = undefined;
     round.isHurried &&= round.due.size > 0;
     this.#tell();
     if (!round.due.has(room)) sender.retry(room);
+    if (isProbe && !failed.has(room)) this.hurry(false);
     this.proceed();
     if (round.due.size === 0) this.#expire();
-    else if (!this.#pacing.isSet || this.#roomsAtRisk > 0)
-      this.#pacing.set(PAUSE_MS, () => this.#pace());
+    else if (!this.#pacing.isSet) this.#pacing.set(PAUSE_MS, () => this.#pace());
   }
 
-  /** Resolves with whether the room is postponed. */
+  /** Resolves with whether the room has to be asked again. */
   async #verifyLane(round: Round, lane: KeptLane): Promise<boolean> {
+    const { probes } = round;
+    const isOutOfTurn = this.roomsAtRisk === 0 && round.due.size > 1;
     const first = await this.#ask(round, lane, [lane.newest]);
     const { restartedMs = -1, voidUpToMs = -1 } = first;
     const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
     const lostCalls = isInDoubt ? await this.#lostCalls(round, lane) : undefined;
     if (first.lost > 0 || lostCalls?.size) {
       this.#noteLoss(round);
-      if (voidUpToMs === DENIED_MS && !round.postponed.has(lane.room)) {
+      if (voidUpToMs === DENIED_MS && !round.isLastCall) {
         round.postponed.add(lane.room);
         return true;
       }
-    }
+      if (isOutOfTurn) return true;
+    } else if (!first.isUnknown && voidUpToMs < lane.newest[2])
+      for (const [room, sequence] of probes) if (sequence < lane.newest[0]) probes.delete(room);
     // What a denied room has lost is only reported.
     if (voidUpToMs === DENIED_MS && lostCalls?.size)
       await this.#revise(round, lane, { ...first, isRecreated: true });
@@ -332,7 +404,7 @@ export class Recovery {
         (answer) => {
           if (answer.type === 'verified') resolve(answer);
           else if (answer.type !== 'failed') return;
-          else if (answer.errorName === 'UnknownTopic') resolve({ lost: 0 });
+          else if (answer.errorName === 'UnknownTopic') resolve({ lost: 0, isUnknown: true });
           else reject(new Error(answer.reason));
         },
       );

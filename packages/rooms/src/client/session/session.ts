@@ -333,6 +333,7 @@ export class RoomSession {
       patterns: this.#patterns,
       lacksToken,
       unverified: this.#recovery.unverified,
+      roomsAtRisk: this.#recovery.roomsAtRisk,
     };
   }
 

@@ -49,6 +49,8 @@ export interface Head {
   readonly cancelled?: readonly number[] | undefined;
   /** The last write that was refused because of a restore. */
   readonly lastUndone?: number;
+  /** A restore has lost kept writes, and not all rooms have been verified since. */
+  readonly hasLoss?: true | undefined;
   readonly hold?: Hold;
   /** Addresses that tabs may still have were taken from `StoredApp.addresses`, because they may lead to another app. */
   readonly hasDroppedAddresses?: boolean;
@@ -190,6 +192,9 @@ export interface KeptLane {
 
 export const laneKeyOf = ({ room, topic }: Pick<NewWrite, 'room' | 'topic'>): string =>
   `${room}|${topic}`;
+
+export const countRooms = (lanes: Iterable<KeptLane>): number =>
+  new Set(Array.from(lanes, ({ room }) => room)).size;
 
 export interface CopiedRecord extends RoomRecord {
   /** Set if this storage's writer has written it. */
