@@ -55,9 +55,21 @@ async function open(name: string, served = app) {
     return rows;
   }
 
+  async function pageOf(user: string): Promise<ClientPage> {
+    const page = new ClientPage(world, user);
+    const entries = decodeValue(pages[user]!) as [string, StorageKey, unknown][];
+    await world.result(
+      page.storage.transact('strict', async (all) => {
+        for (const entry of entries) all.put(...entry);
+      }),
+    );
+    return page;
+  }
+
   return {
     world,
     stateRows,
+    pageOf,
     /** Afterwards the server builds its store again. */
     async deleteStateRows(prefix: string): Promise<void> {
       const producer = new Producer(cluster);
@@ -71,14 +83,8 @@ async function open(name: string, served = app) {
     },
     /** Opens the user's page on its stored data. Returns how many writes it has sent, and why any were refused. */
     async visit(user: string, client?: EarlierClient) {
-      const page = new ClientPage(world, user);
+      const page = await pageOf(user);
       page.client = client ?? page.client;
-      const entries = decodeValue(pages[user]!) as [string, StorageKey, unknown][];
-      await world.result(
-        page.storage.transact('strict', async (all) => {
-          for (const entry of entries) all.put(...entry);
-        }),
-      );
       const refusals: string[] = [];
       const front = page.front();
       front.onRefused(({ errorName }) => refusals.push(errorName));
@@ -91,13 +97,13 @@ async function open(name: string, served = app) {
   };
 }
 
+async function earlierClient(): Promise<EarlierClient> {
+  const files = await storedData<StoredFiles>('rooms-client-2050c415');
+  return (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
+}
+
 describe('an undone lane of edf17284', () => {
   const ROWS = '\u0000undone lanes|';
-
-  async function earlierClient(): Promise<EarlierClient> {
-    const files = await storedData<StoredFiles>('rooms-client-2050c415');
-    return (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
-  }
 
   it('refuses the pending write of a page of 0.3.0, and is then deleted', async () => {
     const { visit, titleOf, stateRows } = await open('undone-lanes-edf17284');
@@ -274,4 +280,25 @@ it('a lost event that a page of 8128ee4e has resent gets its former id', async (
   expect(timeline.getSnapshot().messages.map((it) => [it.value, product.sharedIdOf(it)])).toEqual([
     ['lost', id],
   ]);
+});
+
+describe('a loss that a page of c22dd4b8 knows of', () => {
+  it('counts for a sign-out until the lost write is back', async () => {
+    const { world, pageOf } = await open('known-loss-c22dd4b8');
+    const page = await pageOf('ann');
+    const front = page.front();
+    page.setOffline(true);
+    await page.lead();
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ pending: 0, unverified: 2 });
+    page.setOffline(false);
+    await world.result(front.flush());
+    const room = world.servers[0]!.server!.room('other');
+    expect(await world.result(room.read(notes))).toMatchObject([{ value: 'other' }]);
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 0 });
+  });
+
+  it('does not keep a page of 0.3.0 from resending the lost write', async () => {
+    const { visit } = await open('known-loss-c22dd4b8');
+    expect(await visit('ann', await earlierClient())).toEqual({ writes: 1, refusals: [] });
+  });
 });

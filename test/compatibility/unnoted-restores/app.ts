@@ -23,6 +23,7 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
         mutations: [changeNothing],
         view: { tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat' },
       },
+      other: { read: () => true, write: { notes: () => true } },
     },
   });
   return { app, tasks, plain, notes, changeNothing, rules };

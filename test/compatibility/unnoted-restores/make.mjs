@@ -198,6 +198,21 @@ const FILLERS = {
     assert.equal(dan.page.sent.filter(({ type }) => type === 'write').length, 2);
   },
 
+  /** The restore has lost a note of Ann in each of two rooms. Her page has ended when only the newer one was back. */
+  async 'known-loss'({ product, world, notes, open, accepted, restore, visit }) {
+    const ann = await open('ann');
+    for (const room of ['other', 'team'])
+      await accepted(ann.front.room(room).publish(notes, { value: room }));
+    await restore();
+    let answers = 0;
+    product.watched(ann.room.timeline(notes));
+    ann.page.onConnection = (connection) =>
+      product.holdMessages(connection, ({ type }) => type === 'verified' && answers++ === 1);
+    await visit(ann);
+    assert.equal((await world.result(world.servers[0].server.room('team').read(notes))).length, 1);
+    assert.equal((await world.result(ann.front.verifiedUnsent())).unverified, 1);
+  },
+
   'repeated-events': renameEvent,
 
   /** A second restore has lost the repeated call and its note. Only the proof in Ann's page knows of them. */
