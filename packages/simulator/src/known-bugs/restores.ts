@@ -7,7 +7,7 @@ const BUGS: readonly RoomEdit[] = [
   {
     name: 'restores.proofIgnored',
     what: 'a lost write lands on older rows than those on which it was accepted',
-    seed: 1,
+    seed: 3,
     file: `${ROOMS}/server/admission/lost-basis.ts`,
     find: 'if (!first.isGuarded ||',
     replace: 'if (PLANTED || !first.isGuarded ||',
