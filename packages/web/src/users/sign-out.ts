@@ -47,8 +47,9 @@ export class UnsentRecords extends ClientError {
     unverified = 0,
   ) {
     const rooms = unverified ? `, ${unverified} rooms not checked since a restore` : '';
+    const failing = unverified ? ' look in `onError` for rooms that cannot be checked,' : '';
     super(
-      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`, discard unused files, or pass \`discardUnsent\``,
+      `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`,${failing} discard unused files, or pass \`discardUnsent\``,
     );
     this.pending = pending;
     this.refused = refused;
