@@ -34,7 +34,7 @@ const RETRY_MS = 30_000;
 /** A senior log has judged a change after this time. */
 const SENIOR_MS = 3 * UNCLAIMED_MS;
 const IS_CLAIMED =
-  'an older log of this database runs with other options for it: give this server a database of its own, or stop the other';
+  'an older log of this database runs with other options for it: give this server a database of its own, or stop the other. A log that was killed, or that a recent dump has brought back, counts as running for up to 150 s';
 const AWAITS_CLAIM =
   'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
 const IS_HELD =
