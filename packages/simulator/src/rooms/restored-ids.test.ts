@@ -150,3 +150,53 @@ describe('the shared id of a resent event', () => {
     expect(logged()).toContain('it gets a new id');
   });
 });
+
+describe('a write that claims the former position of an event of another user', () => {
+  async function startWithClaim() {
+    const trip = await startWithQuestion();
+    const [offset, timestampMs] = trip.id.split('@').map(Number) as [number, number];
+    return {
+      ...trip,
+      async claim() {
+        const eve = await WirePage.open(trip.world, 'eve', { writer: 'w' });
+        const lost = { acceptedMs: timestampMs, origin: offset, isRepeated: true };
+        await eve.answer(eve.write(TRIP, 'chat', 'of eve', lost));
+      },
+      erase: () => trip.world.result(trip.server().room(TRIP).erase(chat, { offset, timestampMs })),
+      authors: async () => (await trip.events()).map((it) => it.author),
+    };
+  }
+
+  it.each(['before', 'after'])('does not take its erasure if it comes %s it', async (order) => {
+    const { ann, restore, claim, erase, authors } = await startWithClaim();
+    await restore();
+    if (order === 'before') await claim();
+    await ann.comeBack();
+    if (order === 'after') await claim();
+    await erase();
+    expect(await authors()).toEqual(['eve']);
+  });
+
+  it('does not let the event return after its erasure', async () => {
+    const { ann, restore, claim, erase, authors } = await startWithClaim();
+    await restore();
+    await claim();
+    await erase();
+    await ann.comeBack();
+    expect(await authors()).not.toContain('ann');
+    expect(ann.refusals).toEqual(['Superseded']);
+  });
+
+  it('does not take its lost edit', async () => {
+    const { ann, bob, accepted, restore, claim, events } = await startWithClaim();
+    await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));
+    await restore();
+    await claim();
+    await bob.comeBack();
+    await ann.comeBack();
+    expect((await events()).map((it) => [it.author, it.value])).toEqual([
+      ['eve', 'of eve'],
+      ['ann', 'Who flies?'],
+    ]);
+  });
+});

@@ -41,9 +41,11 @@ export async function eventOfPage(
   const name = targetWriteOf(changer.author, write);
   const written =
     name && (await partition.ask((store) => store.writes.find(room, name.writer, name.sequence)));
-  return typeof written === 'object'
-    ? currentEvent(partition, room, written.offset)
-    : eventAt(partition, room, position);
+  if (typeof written === 'object') return currentEvent(partition, room, written.offset);
+  const event = await eventAt(partition, room, position);
+  // Another page may have claimed the former position of a lost event.
+  const isOfOther = name && event?.offset !== position.offset && event?.writer !== name.writer;
+  return isOfOther ? undefined : event;
 }
 
 export interface EventName {

@@ -1,4 +1,5 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
+import { sharedIdOf } from '../../records/changes.ts';
 import type { Position } from '../../records/room-record.ts';
 import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { changeMark, eventNamesIn } from '../log/change-marks.ts';
@@ -42,10 +43,11 @@ export async function eraseEvent(
   const event =
     shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
+  if (named.timestampMs !== undefined) {
+    const erasure: EventErasure = { type: 'event', ...name, timestampMs: named.timestampMs };
+    if (mayBeLost(erasure, event)) await eraseLost(services, unfinished, log, erasure);
+  }
   if (event === undefined) {
-    const { timestampMs } = named;
-    if (timestampMs !== undefined)
-      await eraseLost(services, unfinished, log, { type: 'event', ...name, timestampMs });
     // An earlier attempt may have left only the files.
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
@@ -56,6 +58,11 @@ export async function eraseEvent(
   const { timestampMs = event.timestampMs } = named;
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
+
+/** An event at another offset may only claim to be the named one, unless it has that id. */
+const mayBeLost = (named: Position, found: LogRecord | undefined): boolean =>
+  found === undefined ||
+  (found.offset !== named.offset && sharedIdOf(found) !== claimOfEvent(named));
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */
 async function eraseLost(

@@ -1,4 +1,5 @@
 /** The one place where a committed record gets its meaning for the state of its room. */
+import { ID_HEADER, headerText } from '../../records/changes.ts';
 import type { PartitionStore } from '../../store/partition-store.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { changeIn, eventNamesIn, ownerOf } from './change-marks.ts';
@@ -7,6 +8,7 @@ import { deletedEventKeyOf } from './event-endings.ts';
 import {
   SERVER_WRITER,
   STREAM_STATE_KEY,
+  claimOfEvent,
   earlyChangesKeyOf,
   firstPositionKeyOf,
   isOfPage,
@@ -70,7 +72,9 @@ function applyFilesOfChange(state: RoomStore, mark: LogRecord, eventOffset: numb
 const pageWriterOf = ({ writer }: LogRecord): string | null =>
   writer !== undefined && isOfPage(writer) ? writer : null;
 
-function rememberWrite(writes: Pick<RoomStore['writes'], 'add'>, record: LogRecord): void {
+type Writes = Pick<RoomStore['writes'], 'add' | 'find'>;
+
+function rememberWrite(writes: Writes, record: LogRecord): void {
   const { room, offset, mark, sequence } = record;
   const writer = pageWriterOf(record);
   if (writer !== null) writes.add(room, writer, sequence, offset, mark === 'refused');
@@ -78,22 +82,28 @@ function rememberWrite(writes: Pick<RoomStore['writes'], 'add'>, record: LogReco
 }
 
 /** The store finds the records of bridges, of streams and of restores as it finds a writer's, under keys of their own. */
-function rememberNotes(writes: Pick<RoomStore['writes'], 'add'>, record: LogRecord): void {
+function rememberNotes(writes: Writes, record: LogRecord): void {
   const { room, offset, mark } = record;
   const source = record.group?.source;
   if (source !== undefined) writes.add(room, source.writer, source.sequence, offset);
   if (record.stream !== undefined) writes.add(room, STREAM_STATE_KEY, 0, offset);
   if (record.producer !== undefined)
     writes.add(room, producerKeyOf(record.author, record.producer.id), 0, offset);
-  if (record.firstOffset !== undefined) {
-    const first = { offset: record.firstOffset, timestampMs: record.acceptedMs };
-    writes.add(room, firstPositionKeyOf(first), 0, offset);
-  }
+  if (record.firstOffset !== undefined) rememberFirstPosition(writes, record, record.firstOffset);
   if (mark === 'refused' && record.writer && record.acceptedMs < record.timestampMs)
     writes.add(room, undoneWritesKeyOf(record.writer), record.sequence, offset);
   const awaited = mark === 'early' ? parseProof(record.proof ?? '') : undefined;
   if (awaited !== undefined)
     writes.add(room, earlyChangesKeyOf(awaited.writer), awaited.sequence, offset);
+}
+
+/** A page can claim any position. Only one that a server has signed, and so made the event's id, displaces another claim. */
+function rememberFirstPosition(writes: Writes, event: LogRecord, firstOffset: number): void {
+  const first = { offset: firstOffset, timestampMs: event.acceptedMs };
+  const key = firstPositionKeyOf(first);
+  const isSigned = headerText(event, ID_HEADER) === claimOfEvent(first);
+  if (isSigned || typeof writes.find(event.room, key, 0) !== 'object')
+    writes.add(event.room, key, 0, event.offset);
 }
 
 function rememberDeletedEvent(writes: RoomStore['writes'], { room, key, offset }: LogRecord): void {
@@ -124,7 +134,7 @@ function applyTrace({ writes, events }: RoomStore, trace: LogRecord, markOffset:
     if (typeof known !== 'object' || known.offset < offset)
       writes.add(room, writer, sequence, offset);
   };
-  rememberWrite({ add }, trace);
+  rememberWrite({ add, find: (...name) => writes.find(...name) }, trace);
   writes.add(trace.room, TRACES_KEY, trace.offset, markOffset);
   if (trace.mark === 'edited') events.addErasedEdit(trace);
 }
