@@ -221,6 +221,36 @@ describe('after a restore', () => {
     expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 1 });
   });
 
+  it('an open room whose rule throws does not hold `flush` or the other rooms', async () => {
+    const { world, rules, page, front, comeBack, missing } = await start(3);
+    rules.read = (_, room) => {
+      if (room === roomOf(2)) throw new TypeError('project is undefined');
+      return true;
+    };
+    watched(front.room(roomOf(2)).timeline(messages));
+    await comeBack();
+    let isFlushed = false;
+    await world.wait(10_000);
+    void front.flush().then(() => (isFlushed = true));
+    await world.wait(20_000);
+    expect([isFlushed, await missing()]).toEqual([true, [roomOf(2)]]);
+    expect(page.errors[0]).toMatchObject({ errorName: 'RuleFailed', room: roomOf(2) });
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 1 });
+    rules.read = () => true;
+    await world.wait(60_000);
+    expect(await missing()).toEqual([]);
+  });
+
+  it('a check without an answer does not hide the loss in the other rooms', async () => {
+    const { world, page, comeBack, missing } = await start(3);
+    let answers = 0;
+    page.onConnection = (connection) =>
+      holdMessages(connection, ({ type }) => type === 'verified' && answers++ === 0);
+    await comeBack();
+    await world.wait(20_000);
+    expect(await missing()).toEqual([roomOf(2)]);
+  });
+
   it('a known loss outlasts a reload, until all rooms are verified', async () => {
     const { world, page, front, comeBack, answerOnly, missing } = await start(30);
     const reload = async (former: RoomFront): Promise<RoomFront> => {

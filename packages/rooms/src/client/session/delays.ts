@@ -15,6 +15,10 @@ export class Delays {
     return { type: 'delays', delays: [...this.#byRoom.values()] };
   }
 
+  get(room: string): Delay | undefined {
+    return this.#byRoom.get(room);
+  }
+
   set({ room, sequence, errorName, reason }: Delay): void {
     if (this.#byRoom.size >= ROOMS_MAX && !this.#byRoom.has(room)) return;
     this.#byRoom.set(room, { room, sequence, errorName, reason });

@@ -19,6 +19,8 @@ const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
 /** For so long, `flush` waits to learn whether there is a loss. */
 const PROBE_MS = 5_000;
+/** After so long without an answer, the next room is asked. */
+const OVERDUE_MS = 5_000;
 /** The time that a resent write gets to bring a right back. */
 const RIGHTS_MS = 1_000;
 const AT_ONCE_MAX = 8;
@@ -78,6 +80,7 @@ export class Recovery {
   readonly #resting: Timer;
   readonly #probing: Timer;
   readonly #postponing: Timer;
+  readonly #overdue: Timer;
   #round: Round | undefined;
   #told: string;
 
@@ -89,6 +92,7 @@ export class Recovery {
     this.#resting = new Timer(clock);
     this.#probing = new Timer(clock);
     this.#postponing = new Timer(clock);
+    this.#overdue = new Timer(clock);
     this.roomsAtRisk = outbox.hasLoss ? countRooms(outbox.lanes.values()) : 0;
     this.#told = this.#news;
   }
@@ -252,6 +256,7 @@ export class Recovery {
     const round = this.#round;
     if (round && this.roomsAtRisk > 0) this.roomsAtRisk = round.due.size;
     if (!round?.probes.size) this.#probing.clear();
+    if (!round?.running.size) this.#overdue.clear();
     this.#context.outbox.noteLoss(this.roomsAtRisk > 0);
     const before = this.#told;
     this.#told = this.#news;
@@ -277,11 +282,24 @@ export class Recovery {
     if (next !== undefined) this.holds(next);
   }
 
+  /** A server does not answer about an open room while its read rule fails. That must not hold up the other rooms, or `flush`. */
+  #watch(round: Round): void {
+    this.#overdue.set(OVERDUE_MS, () => {
+      this.#watch(round);
+      for (const room of round.running)
+        if (this.#delays.get(room)?.errorName === 'RuleFailed') round.failed.set(room, Infinity);
+      this.#tell();
+      this.#pace();
+      this.proceed();
+    });
+  }
+
   async #verifyRoom(round: Round, room: string): Promise<void> {
     const { outbox, sender, random, report } = this.#context;
     const { probes, failed } = round;
     const isProbe = room === probeOf(round);
     round.running.add(room);
+    this.#watch(round);
     try {
       let isPutOff = false;
       for (const lane of [...outbox.lanes.values()])
