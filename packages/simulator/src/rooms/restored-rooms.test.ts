@@ -1,5 +1,5 @@
 /** Tests how a page that has kept writes in many rooms verifies them, in virtual time. */
-import type { RoomFront, ToFront } from '@odradek/rooms/client';
+import type { RoomFront, StorageTransaction, ToFront } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
@@ -91,6 +91,27 @@ describe('after a restore', () => {
           },
         }),
       );
+    await comeBack();
+    await world.result(front.flush());
+    expect(listed).toBeLessThanOrEqual(2 * rooms.length);
+  });
+
+  it('nor does it if reads run side by side, as in IndexedDB', async () => {
+    const { world, page, front, rooms, comeBack } = await start(200);
+    const { transact } = page.storage;
+    const { clock } = startClient(world.environment, 'disk', 'disk').cluster.host;
+    let listed = 0;
+    const reads: Pick<StorageTransaction, 'get' | 'list'> = {
+      get: (table, key) => transact('read', (it) => it.get(table, key)),
+      async list(table, ...rest) {
+        const values = await transact('read', (it) => it.list(table, ...rest));
+        if (table === 'kept') listed += values.length;
+        await new Promise<void>((resolve) => clock.setTimeout(resolve, values.length));
+        return values;
+      },
+    };
+    page.storage.transact = (mode, work) =>
+      mode === 'read' ? work(reads as StorageTransaction) : transact(mode, work);
     await comeBack();
     await world.result(front.flush());
     expect(listed).toBeLessThanOrEqual(2 * rooms.length);

@@ -82,6 +82,8 @@ export class Outbox {
   readonly #doubted = new Set<number>();
   /** By its outcome, the `acceptedOn` of each write that takes something back. */
   readonly #acceptedOn = new WeakMap<WriteOutcome, number>();
+  /** Resolves when the index of the kept writes has been built. */
+  #indexing: Promise<unknown> | undefined;
   #cancelled: readonly number[] | undefined;
   #sequence: number;
 
@@ -128,10 +130,14 @@ export class Outbox {
   }
 
   /** Newest first. */
-  keptIn(lane: KeptLane): Promise<KeptWrite[]> {
-    return this.#storage.transact('read', (transaction) =>
+  async keptIn(lane: KeptLane): Promise<KeptWrite[]> {
+    // IndexedDB runs reads side by side, and each would load all kept writes while there is no index.
+    if (this.#indexing) await this.#indexing;
+    const reading = this.#storage.transact('read', (transaction) =>
       this.#kept.listByIndex(transaction, lane),
     );
+    this.#indexing ??= Promise.allSettled([reading]).then(() => {});
+    return reading;
   }
 
   /** Resolves when it is stored. */
@@ -184,6 +190,7 @@ export class Outbox {
     this.#kept.expiryMs = beforeMs;
     // A round of verifications ends with this call.
     this.#kept.index = undefined;
+    this.#indexing = undefined;
     // No review would find their text any more.
     this.forget(
       (write) =>

@@ -52,16 +52,21 @@ export class KeptWrites {
   /** As `list`, for a caller that goes through all lanes. Only the first call reads the writes of the others. */
   async listByIndex(transaction: StorageTransaction, lane: KeptLane): Promise<KeptWrite[]> {
     const index = (this.index ??= { after: -1, places: new Map<string, Set<number>>() });
-    const { after, places } = index;
-    for (const write of (await transaction.list(KEPT, undefined, { after })) as KeptWrite[]) {
+    const { places } = index;
+    const own = laneKeyOf(lane);
+    const read = async (): Promise<KeptWrite[]> => {
+      const writes = Array.from(places.get(own) ?? [], (place) => transaction.get(KEPT, place));
+      return ((await Promise.all(writes)).filter(Boolean) as KeptWrite[]).reverse();
+    };
+    const known = await read();
+    if (known[0] && known[0].receipt[0] === this.lanes.get(own)?.newest[0]) return known;
+    const later = await transaction.list(KEPT, undefined, { after: index.after });
+    for (const write of later as KeptWrite[]) {
       const key = laneKeyOf(write);
       places.set(key, (places.get(key) ?? new Set<number>()).add(write.place));
       index.after = write.place;
     }
-    const writes = await Promise.all(
-      Array.from(places.get(laneKeyOf(lane)) ?? [], (place) => transaction.get(KEPT, place)),
-    );
-    return (writes.filter(Boolean) as KeptWrite[]).reverse();
+    return read();
   }
 
   /** Also removes the oldest writes, as far as they have expired or their space is needed. */
