@@ -1,6 +1,6 @@
 /** A page of 2050c415 keeps a row that a newer version of the app has replaced, and ignores `erasedAt`. So the server empties its copy. */
 import { defineApp, topic, type App, type query } from '@odradek/rooms/strict';
-import { ClientPage, startBoard } from '@odradek/simulator/testing/rooms';
+import { ClientPage, backUp, startBoard } from '@odradek/simulator/testing/rooms';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { storedData, type StoredFiles } from './stored-data.ts';
 
@@ -62,4 +62,38 @@ describe.each([false, true])('with a view: %s', (hasView) => {
     await world.wait(60_000);
     expect(page.sent.filter(({ type }) => type === 'follow')).toHaveLength(sent);
   });
+});
+
+it('a tab with a later session drops an erased row if a restore has lost an erasure at a higher offset', async () => {
+  const world = await startBoard(appOf({}, false), { servers: 1 });
+  const node = world.servers[0]!;
+  const publish = (author: string): Promise<unknown> =>
+    world.result(
+      node.server!.room('firm').publish('notes', { key: author, value: { text: author }, author }),
+    );
+  const erase = async (author: string): Promise<void> => {
+    const blank = (): { value: object } => ({ value: { text: '' } });
+    await world.result(node.server!.eraseAuthor(author, { rows: { notes: blank } }));
+    await world.wait(20_000);
+  };
+  await publish('ann');
+  const restore = await backUp(world);
+  for (let count = 0; count < 20; count++) await publish('bob');
+  const page = new ClientPage(world, 'tim');
+  const { client: present } = page;
+  page.client = earlier;
+  const notes = earlier.topic<{ text: string }>('notes', OPTIONS);
+  const rows = page.front().room('firm').rows(notes);
+  rows.subscribe(() => {});
+  const shown = (): string[] => [...rows.getSnapshot().rows.values()].map((it) => it.value.text);
+  page.client = present;
+  await page.lead();
+  await world.until(() => shown().length === 2);
+  await erase('bob');
+  node.app = appOf({ version: 2, migrate: { 2: {} } }, false);
+  await restore();
+  await world.wait(60_000);
+  expect(shown()).toEqual(['ann']);
+  await erase('ann');
+  expect(shown()).toEqual([]);
 });

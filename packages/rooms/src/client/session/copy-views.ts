@@ -136,15 +136,18 @@ export class CopyViews<K extends 'events' | 'rows'> {
   /** A front of 0.3.0 keeps showing a row that a newer version has replaced, even if that was an erasure. True once for each. */
   #mayKeepErased(
     interest: Interest<K>,
-    { erasedAt = -1 }: CopyState['marks'],
+    { erasedAt }: CopyState['marks'],
     first: ViewState['first'],
   ): boolean {
     const { heedsErasures, seenOffset } = interest.want;
-    if (heedsErasures || erasedAt < 0) return false;
-    const before = this.#erasedAt.get(interest) ?? seenOffset;
+    if (heedsErasures || erasedAt === undefined) return false;
+    const before = this.#erasedAt.get(interest);
     this.#erasedAt.set(interest, erasedAt);
+    // After a restore, a new erasure can have a lower offset than the last one.
+    const isNew =
+      erasedAt >= 0 && (before === undefined ? erasedAt > seenOffset : erasedAt !== before);
     const hasRows = seenOffset >= 0 || this.showing.has(interest);
-    return hasRows && erasedAt > before && first().records.some((it) => versionOf(it) !== 1);
+    return hasRows && isNew && first().records.some((it) => versionOf(it) !== 1);
   }
 
   /**
