@@ -303,7 +303,7 @@ export class Recovery {
     try {
       let isPutOff = false;
       for (const lane of [...outbox.lanes.values()])
-        if (lane.room === room) isPutOff ||= await this.#verifyLane(round, lane);
+        if (lane.room === room && !isPutOff) isPutOff = await this.#verifyLane(round, lane);
       // An answer from before `repeat` does not verify its room.
       if (probes === round.probes) {
         round.urgent.delete(room);
