@@ -98,6 +98,59 @@ describe('an upload', () => {
     expect(server.counts.sent).toBe(60);
   });
 
+  it('is repeated before `flush` resolves, also if the review has come too early', async () => {
+    const file = await uploaded(10);
+    server.statuses.delete(file.key);
+    ann.reconnect();
+    await server.pass(2);
+    server.expect(file);
+    const flushed = ann.files.flush().then(() => server.statuses.get(file.key));
+    await server.pass(2);
+    expect(await flushed).toBe('ready');
+  });
+
+  it('is counted by a sign-out after a restore, also if the review has come too early', async () => {
+    const file = await uploaded(10);
+    server.statuses.delete(file.key);
+    ann.reconnect();
+    await server.pass(2);
+    server.expect(file);
+    server.onChunk = () => Promise.reject(new Error('cut'));
+    const counted = ann.front.verifiedUnsent().then(() => countUnsentFiles(ann.storage));
+    await server.pass(2);
+    expect(await counted).toEqual({ pending: 1, refused: 0 });
+  });
+
+  it('costs `flush` and a sign-out no request once the server has confirmed it', async () => {
+    await uploaded(10);
+    const { asked } = server.counts;
+    await Promise.all([ann.files.flush(), ann.front.verifiedUnsent(), server.pass(1)]);
+    expect(server.counts.asked).toBe(asked);
+  });
+
+  it('does not hold up a sign-out if the server gives no status', async () => {
+    await uploaded(10);
+    server.onStatus = () => new Promise(() => {});
+    ann.reconnect();
+    const counted = ann.front.verifiedUnsent();
+    await server.pass(6);
+    expect(await counted).toMatchObject({ pending: 0 });
+    expect(ann.errors).toMatchObject([{ errorName: 'Unavailable' }]);
+  });
+
+  it('is repeated if the check of its kept write takes minutes', async () => {
+    const file = await uploaded(10);
+    const body = Buffer.from(JSON.stringify(file.ref));
+    await ann.outbox.transact('strict', async (all) => all.put(KEPT, 0, { place: 0, body }));
+    server.statuses.delete(file.key);
+    ann.reconnect();
+    ann.room.front.mirror.setUnverified('older');
+    await server.pass(180);
+    server.expect(file);
+    await server.pass(700);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
   it('trusts no answer that is for another user', async () => {
     const cached = await uploaded(10);
     server.otherUser = 'eve';

@@ -59,9 +59,12 @@ export class TestServer implements FileServer {
   onChunk = (_file: RoomFile, _offset: number, _length: number): unknown => undefined;
   /** It may throw. */
   onTicket = (_ticket: string): unknown => undefined;
+  /** It may throw. */
+  onStatus = (): unknown => undefined;
 
   readonly status: FileServer['status'] = async ({ files }) => {
     this.counts.asked += 1;
+    await this.onStatus();
     const ticket = { text: String(this.counts.asked), validMs: 30 * 60_000, checkMs: 30_000 };
     const answers = files.map(({ key, wantsTicket }) => ({
       status: this.statuses.get(key) ?? 'unknown',

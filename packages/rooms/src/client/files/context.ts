@@ -18,6 +18,8 @@ export interface FilesContext {
   user(): string | undefined;
   isOnline(): boolean;
   isLeading(): boolean;
+  /** Whether the session has yet to find out if a restore has lost some of the kept writes. */
+  hasUnverifiedWrites(): boolean;
   /** Reaches all tabs. */
   tell(news: News): void;
   report(error: unknown): void;

@@ -45,6 +45,8 @@ const BUDGET_BYTES_IN_MEMORY = 32 * 2 ** 20;
 const FAILURES_REPORTED = 5;
 /** How long `attach` waits for a first connection to name the user. */
 const USER_MS = 30_000;
+/** How long a sign-out waits to learn whether a restore has lost files. */
+const VERIFY_MS = 5_000;
 
 const alone = ({ onLead }: TabListener): Tabs => ({
   setCandidate: onLead,
@@ -175,6 +177,7 @@ export class DeviceFiles implements FilesPart {
         await this.#until(() => isOnline() || entriesIn('draft').length === 0, { signal });
         const orphans = isOnline() ? entriesIn('orphaned') : [];
         await this.#drafts.check([...entriesIn('draft'), ...orphans], signal);
+        await this.#review.confirmOwn(signal, room);
         isChecked = true;
         this.#waiting.check();
       },
@@ -182,6 +185,24 @@ export class DeviceFiles implements FilesPart {
     checking.setRunning(true);
     const isDone = (): boolean => isChecked && entriesIn('uploading').length === 0;
     await this.#until(isDone, options).finally(() => checking.setRunning(false));
+  }
+
+  async verify(): Promise<void> {
+    const { catalog, clock, report } = this.#context;
+    const signal = new AbortSource();
+    const timer = new Timer(clock);
+    const overdue = new Promise<never>((_, reject) => {
+      timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
+    });
+    try {
+      await Promise.race([catalog.loaded().then(() => this.#review.confirmOwn(signal)), overdue]);
+    } catch (error) {
+      signal.abort(error);
+      const reason = `it is unknown whether the server still has the user's files: ${messageOf(error)}`;
+      report(new RoomError({ errorName: 'Unavailable', reason }));
+    } finally {
+      timer.clear();
+    }
   }
 
   hear(message: ToFront): void {
@@ -257,6 +278,7 @@ export class DeviceFiles implements FilesPart {
       user: () => user()?.id,
       isOnline: () => this.#connection === 'online',
       isLeading: () => this.#isLeading,
+      hasUnverifiedWrites: () => this.#front.mirror.unverified !== undefined,
       tell: (news) => {
         tabs.post(news);
         this.#receive(news);

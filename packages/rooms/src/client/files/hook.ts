@@ -32,6 +32,8 @@ export interface FilesPart {
   /** The outbox has met a full quota. */
   makeSpace(): void;
   flush(): Promise<void>;
+  /** Queues the user's files that a restore has lost. It never rejects, and gives up after some seconds. */
+  verify(): Promise<void>;
   /** It also works after `close`. */
   unsent(): UnsentFiles;
   close(): void;

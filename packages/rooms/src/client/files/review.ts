@@ -5,6 +5,7 @@
  */
 import type { AbortSignalLike } from '@odradek/ports';
 import { isOwnerOf } from '../../files/identity.ts';
+import { STATUS_FILES_MAX } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
 import { EVENT_OF_STATUS } from './drafts.ts';
 import type { EntryEvent } from './entry.machine.ts';
@@ -112,6 +113,26 @@ export class Review {
     else if (entry && event === 'reference.lost') this.doubt(entry.room);
     else this.#confirmed.delete(path);
     if (entry) this.schedule();
+  }
+
+  /**
+   * Queues the user's own files that the server has lost, without waiting for a review. A restore loses the newest files,
+   * so it asks no further after a request that finds no loss.
+   */
+  async confirmOwn(signal: AbortSignalLike, room?: string): Promise<void> {
+    const { catalog, isOnline, user } = this.#context;
+    if (!isOnline()) return;
+    const isInDoubt = (entry: Entry): boolean =>
+      entry.state === 'cached' &&
+      entry.room === (room ?? entry.room) &&
+      !this.#confirmed.has(entry.path) &&
+      isOwnerOf(user()!, entry.ref.id);
+    const entries = catalog.list(isInDoubt);
+    for (let hasLoss = true; hasLoss && entries.length > 0;) {
+      const newest = entries.splice(-STATUS_FILES_MAX);
+      await this.#judge(newest, false, signal);
+      hasLoss = newest.some(({ path }) => catalog.get(path)?.state === 'uploading');
+    }
   }
 
   async #reviewOpened(signal: AbortSignalLike): Promise<void> {
@@ -232,14 +253,17 @@ export class Review {
   /** These may be the only copies. The server is asked again after the outbox, so no write can pass between the two unseen. */
   async #removeUnused(entries: readonly Entry[], signal: AbortSignalLike): Promise<void> {
     if (entries.length === 0) return;
-    const { catalog, outbox } = this.#context;
-    const everWritten = entries.every(hadRecord) ? undefined : await idsInWrites(outbox, 'all');
+    const { catalog, outbox, hasUnverifiedWrites } = this.#context;
+    const mayReturn = hasUnverifiedWrites();
+    const needsAll = mayReturn || !entries.every(hadRecord);
+    const everWritten = needsAll ? await idsInWrites(outbox, 'all') : undefined;
     const written = await idsInWrites(outbox, 'unsent');
     const answers = await askStatus(this.#context, entries, signal);
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
       else if (written.has(entry.ref.id)) await catalog.setWithheld(entry, false);
+      else if (mayReturn && everWritten!.has(entry.ref.id)) await catalog.setWithheld(entry, true);
       else if (this.#hasExpired(entry)) await catalog.send(entry, 'file.unwanted');
       else if (hadRecord(entry) || everWritten?.has(entry.ref.id))
         await catalog.send(entry, 'record.removed');

@@ -197,6 +197,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
     }
     const told = this.#roomsAtRisk;
     const stored = await publisher.unsent();
+    // The files come second, because the server awaits a lost one only when its record is back.
+    await this.files.part?.verify();
     return { ...stored, unverified: told ?? stored.unverified ?? 0 };
   }
 
