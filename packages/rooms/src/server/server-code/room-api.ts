@@ -181,13 +181,13 @@ export interface ServerRoom {
   /** Gives an event a new value. Resolves with false if the room does not have the event. */
   edit<V>(
     of: Topic<string, V, unknown, unknown> | string,
-    event: { readonly offset: number },
+    event: { readonly offset: number; readonly timestampMs?: number | undefined },
     value: NoInfer<V>,
   ): Promise<boolean>;
   /** Takes an event out of all timelines. Resolves with false if the room does not have it. */
   remove(
     of: Topic<never, never, unknown, unknown> | string,
-    event: { readonly offset: number },
+    event: { readonly offset: number; readonly timestampMs?: number | undefined },
   ): Promise<boolean>;
   /**
    * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
@@ -195,7 +195,7 @@ export interface ServerRoom {
    */
   erase(
     of: Topic<never, never, unknown, unknown> | string,
-    event: { readonly offset: number },
+    event: { readonly offset: number; readonly timestampMs?: number | undefined },
   ): Promise<{
     readonly isFound: boolean;
     readonly isErased: boolean;
