@@ -145,6 +145,25 @@ describe.each([false, true])('a row of an erased author (view: %s)', (hasView) =
   });
 });
 
+it('a row whose write has waited for the version in front of it is found, and not named', async () => {
+  const { world, server, open, accepted, restore, rows, logged } = await startTrip({
+    hasView: true,
+  });
+  const ann = await open('ann');
+  const bob = await open('bob');
+  await accepted(ann.room.publish(kids, amy(1)));
+  await accepted(bob.room.update(kids, 'amy', { bus: 2 }));
+  await restore();
+  bob.page.setOffline(false);
+  await world.wait(20_000);
+  await ann.comeBack();
+  expect(await rows()).toEqual({ amy: amy(2).value });
+  await world.result(server().eraseAuthor('eve'));
+  expect(logged()).not.toContain(WARNING);
+  await world.result(server().eraseAuthor('ann', { rows: { kids: 'erase' } }));
+  expect(await rows()).toEqual({});
+});
+
 it.each(['before', 'after'])(
   'a row that was written on the version of a lost mutation is named, if it returns %s the erasure',
   async (order) => {

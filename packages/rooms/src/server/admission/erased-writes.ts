@@ -5,6 +5,7 @@ import { deletedMs } from '../log/history.ts';
 import type { LogRecord, WriteName } from '../log/log-record.ts';
 import {
   areRowsErased,
+  forgetHeir,
   formerAuthorsOf,
   isEventErased,
   noteFormerAuthors,
@@ -33,16 +34,19 @@ export async function fateOfRow(
   const replaced = replacedBy(sender, write);
   if (replaced === 'nothing') return 'clear';
   if (replaced !== undefined) {
+    const version = { room, key, acceptedMs, tag: authorTagOf(logs, sender.author) };
     const isBack =
       row?.acceptedMs === replaced.acceptedMs && authorTagOf(logs, row.author) === replaced.tag;
     // A lost mutation has run again, perhaps without the versions that it had first read.
-    if (isBack && !(row.group && row.acceptedMs < row.timestampMs)) return 'clear';
-    const tag = authorTagOf(logs, sender.author);
+    if (isBack && !(row.group && row.acceptedMs < row.timestampMs)) {
+      await forgetHeir(logs, topic, version);
+      return 'clear';
+    }
     const earlier = await formerAuthorsOf(logs, topic, { room, key, ...replaced });
     const authors = [...new Set([replaced.tag, ...earlier])];
     // A refused write needs the note, too, because the next one may have been written on it.
     if (await isReallyLost(sender, partition, write))
-      await noteFormerAuthors(logs, topic, { room, key, acceptedMs, tag }, authors);
+      await noteFormerAuthors(logs, topic, version, authors);
     for (const author of authors)
       if (await areRowsErased(logs, place, author, acceptedMs)) return 'erased';
   }

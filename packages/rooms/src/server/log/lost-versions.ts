@@ -113,6 +113,17 @@ export async function noteFormerAuthors(
   ]);
 }
 
+/** The version that it had replaced has returned while its write waited, so the log links it to its former authors again. */
+export async function forgetHeir(
+  logs: RoomLogs,
+  topic: string,
+  version: VersionName,
+): Promise<void> {
+  const key = keyOfVersion(topic, version);
+  for (const tag of await formerAuthorsOf(logs, topic, version))
+    await logs.changeState(heirsRoomOf(topic, tag), key, (stored) => stored && null);
+}
+
 /** The resent versions that were written on a lost version of the author. The log need not have them. */
 export async function heirsOf(
   logs: RoomLogs,
