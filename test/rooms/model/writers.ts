@@ -320,8 +320,9 @@ function changeableByPage({ model, user, room }: Step, stored: readonly number[]
   const events = new Set(doomed.length > 0 ? [] : stored);
   for (const { id, change, ...write } of outbox) {
     const isShown = !write.isFaulty && write.version <= version && change.type !== 'remove';
-    if (change.type === 'publish' && isShown && model.outcomes.get(id) === 'pending')
-      events.add(id);
+    // A doomed write may be an edit that the page still shows.
+    const isSure = isShown && doomed.length === 0 && model.outcomes.get(id) === 'pending';
+    if (change.type === 'publish' && isSure) events.add(id);
     else if ('event' in change && !isShown) events.delete(change.event);
   }
   // The manual admits that a change which waits through a second restore of its event is refused.
