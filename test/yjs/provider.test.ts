@@ -166,6 +166,30 @@ it('takes a restore from before the first word for no deletion', async () => {
     expect([provider.getSnapshot().error, errors]).toEqual([undefined, []]);
 });
 
+it('leaves no refused change to a user who may only read, and writes again with the right', async () => {
+  const { server, restore } = await startWithBackup();
+  server.readers.add('bob');
+  const [ada, bob] = [await server.open('ada'), await server.open('bob')];
+  const refusals: string[] = [];
+  bob.client.onRefused(({ errorName }) => void refusals.push(errorName));
+  ada.text.insert(0, 'first');
+  await reads(bob, 'first');
+  await ada.provider.flush();
+  ada.goOffline();
+  await restore();
+  bob.goOnline();
+  // The head and the text.
+  await expect.poll(() => refusals).toEqual(['NotAllowed', 'NotAllowed']);
+  await expect.poll(() => bob.client.getSnapshot()).toMatchObject({ pending: 0, refused: 0 });
+  await bob.provider.flush();
+  expect([bob.text.toString(), bob.errors]).toEqual(['first', []]);
+
+  server.readers.delete('bob');
+  bob.text.insert(5, ' word');
+  await reads(await server.open('eve'), 'first word');
+  expect(refusals).toHaveLength(2);
+});
+
 it('moves what does not fit into its row any more, when a long history is sent again', async () => {
   const { server, restore } = await startWithBackup();
   const ada = await server.open('ada');

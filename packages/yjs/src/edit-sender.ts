@@ -57,12 +57,15 @@ export class EditSender {
   }
 
   /** Counts writes among the document's own. */
-  watch(writes: Promise<readonly RoomWrite[]>): void {
+  watch(
+    writes: Promise<readonly RoomWrite[]>,
+    onFailed: EditListener['onFailed'] = this.#listener.onFailed,
+  ): void {
     this.unanswered++;
     this.stored = writes.catch(() => {});
     writes
       .then(accepted)
       .finally(() => this.unanswered--)
-      .then(this.#listener.onAccepted, this.#listener.onFailed);
+      .then(this.#listener.onAccepted, onFailed);
   }
 }

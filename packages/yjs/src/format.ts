@@ -8,6 +8,8 @@ export const FORMAT = 'format-1.';
 export const CLAIMS = 'claims';
 /** It is in the names of what only repeats other updates, as a merged state or a spare copy does, and in the claim of a copy. */
 export const COPY_MARK = '.+';
+/** It begins with `COPY_MARK`, and is in the name of a repair: lost text of others, which a reader has written again. */
+export const REPAIR_MARK = '.+~';
 /** In the name of a spare copy, it comes before an offset at which the room had the document. */
 export const OFFSET_MARK = '@';
 
@@ -22,6 +24,8 @@ export interface Piece {
 }
 
 export const isOfCopy = (name: string): boolean => name.includes(COPY_MARK);
+
+export const isOfRepair = (name: string): boolean => name.includes(REPAIR_MARK);
 
 export const bytesOf = ({ name, text }: Piece): number =>
   name.length + text.length + '"":"",'.length;

@@ -6,7 +6,7 @@ import * as Y from 'yjs';
 import { EditSender } from './edit-sender.ts';
 import { Entries, applyEntries, type Changes } from './entries.ts';
 import { DocumentError } from './errors.ts';
-import { CLAIMS, FORMAT, HEAD } from './format.ts';
+import { CLAIMS, FORMAT, HEAD, isOfRepair } from './format.ts';
 import { GapWatch, hasGaps } from './gaps.ts';
 import { LateEdits } from './late-edits.ts';
 import { Merger, type MergerParts } from './merger.ts';
@@ -90,6 +90,11 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   #isBehind = true;
   /** Whether this browser was seen to write the document. Otherwise its user may only be allowed to read. */
   #isWriter = false;
+  /**
+   * While all of the document has come from the room, what the room lacks is written as a repair, which the user may not be
+   * allowed to do. After a refusal, it is tried again with the next connection.
+   */
+  #repairs: 'allowed' | 'refused' | 'off';
   #snapshot: DocumentSnapshot = {
     isReady: false,
     hasUnsent: false,
@@ -102,6 +107,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     [this.doc, this.#room, this.#rows] = [doc, room, room.rows(topic)];
     this.#host = (room as Room & { readonly host: Host }).host;
     this.#isDoubted = doc.store.clients.size > 0;
+    this.#repairs = this.#isDoubted ? 'off' : 'allowed';
     // The id of `doc` would do for one provider only.
     const random = new Y.Doc().clientID;
     this.#late = new LateEdits(this.#rows);
@@ -167,6 +173,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   resume(): void {
     if (this.#isEnded) return;
     this.#failure = undefined;
+    if (this.#repairs === 'refused') this.#repairs = 'allowed';
     if (this.#refused.isEmpty) return this.#compare();
     this.#copy.resumed();
     this.#writeAgain(this.#refused);
@@ -203,6 +210,10 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     return (this.#failure as DocumentError | undefined)?.errorName === 'StorageFailed';
   }
 
+  get #isReader(): boolean {
+    return !this.#isWriter && this.#repairs !== 'off';
+  }
+
   get #parts(): Omit<MergerParts, 'onFailed'> {
     const { clock } = this.#host;
     return { rows: this.#rows, entries: this.#entries, writer: this.#writer, clock };
@@ -233,6 +244,9 @@ export class RoomProvider implements Store<DocumentSnapshot> {
 
   #edited(update: Uint8Array, origin: unknown, isLocal: boolean): void {
     if (origin === this) return;
+    // The change may depend on text that the room still lacks.
+    if (this.#repairs === 'refused') this.#compareLater();
+    this.#repairs = 'off';
     // What another provider loads at the start is mostly in the room. What a person types is stored at once.
     if (this.#isReady || isLocal) this.#send(update);
     else this.#isAhead = true;
@@ -277,7 +291,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     for (const key of changed)
       if (key !== HEAD && key !== CLAIMS)
         this.#entries.setRow(key, this.#rows.get(key)?.value, changes);
-    this.#isWriter ||= [...changed].some((key) => this.#rows.isPending(key));
+    this.#isWriter ||= [...changed].some((key) => this.#isPendingChange(key));
     for (const reason of changes.problems)
       this.#host.report(new DocumentError('InvalidUpdate', reason));
     const isFirst = isReady && (!this.#isReady || this.#isBehind);
@@ -292,6 +306,12 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     this.#moveCrowdedOut();
     this.#merger?.check();
     this.#changed();
+  }
+
+  /** A reader also writes repairs, and the head in front of them. */
+  #isPendingChange(key: string): boolean {
+    if (key === HEAD || !this.#rows.isPending(key)) return false;
+    return !Object.keys(this.#rows.get(key)?.value ?? {}).some(isOfRepair);
   }
 
   #problemOfHead(): DocumentError | undefined {
@@ -337,12 +357,28 @@ export class RoomProvider implements Store<DocumentSnapshot> {
       for (const update of this.#sender.held) Y.applyUpdate(known, update);
       this.#isAhead = this.#isDoubted = false;
       if (!Y.equalSnapshots(Y.snapshot(known), Y.snapshot(this.doc)))
-        this.#send(Y.encodeStateAsUpdate(this.doc, Y.encodeStateVector(known)));
+        this.#sendMissing(Y.encodeStateAsUpdate(this.doc, Y.encodeStateVector(known)));
     }
     this.#changed();
   }
 
+  #sendMissing(update: Uint8Array): void {
+    if (!this.#isReader) this.#send(update);
+    else if (this.#repairs === 'allowed')
+      this.#sender.watch(this.#writer.addRepair(update), (error) => this.#repairFailed(error));
+  }
+
+  /** Unless the user lacks the right, the text is written again as a change, whose failure is reported. */
+  #repairFailed(error: unknown): void {
+    if (this.#isEnded) return;
+    const lacksRight = error instanceof DocumentError && error.errorName === 'NotAllowed';
+    this.#repairs = lacksRight && this.#isReader ? 'refused' : 'off';
+    if (this.#repairs === 'off') this.#compareLater();
+    this.#changed();
+  }
+
   #accepted(): void {
+    this.#isWriter = true;
     if (this.#failure === undefined) {
       const onFailed = (error: unknown): void => this.#writeFailed(error);
       this.#merger ??= new Merger({ ...this.#parts, onFailed });
@@ -352,7 +388,8 @@ export class RoomProvider implements Store<DocumentSnapshot> {
   }
 
   #keep(write: RefusedWrite): Promise<void> | undefined {
-    if (this.#copy.dropsRefused(write, !this.#refused.isEmpty)) {
+    const isHeadOfRepair = write.key === HEAD && this.#isReader;
+    if (isHeadOfRepair || this.#copy.dropsRefused(write, !this.#refused.isEmpty)) {
       this.#checkWaits();
       return write.discard();
     }
@@ -414,6 +451,7 @@ export class RoomProvider implements Store<DocumentSnapshot> {
     const { error, progress } = this.#rows.getLoading();
     const isLoaded = this.#isReady && error === undefined && progress === undefined;
     const isLive = !this.#isEnded && isLoaded && this.#room.getSnapshot().state === 'joined';
+    if (!isLive && this.#repairs === 'refused') this.#repairs = 'allowed';
     this.#gaps.check(isLive);
     if (isLive) this.#copy.removeBroken();
     this.#copy.check(isLive && this.#isWriter && this.#failure === undefined);

@@ -7,6 +7,7 @@ import {
   FORMAT,
   HEAD,
   OFFSET_MARK,
+  REPAIR_MARK,
   ROW_BYTES,
   bytesOf,
   piecesOf,
@@ -73,6 +74,11 @@ export class RowWriter {
 
   add(update: Uint8Array): Promise<RoomWrite[]> {
     return this.addPieces(piecesOf(`${this.id}.${(this.#sequence++).toString(36)}`, update));
+  }
+
+  addRepair(update: Uint8Array): Promise<RoomWrite[]> {
+    const id = this.id + REPAIR_MARK + (this.#sequence++).toString(36);
+    return this.addPieces(piecesOf(id, update));
   }
 
   /** The server drops the pieces of a spare copy if the room was deleted after the time `copiedMs`. */
