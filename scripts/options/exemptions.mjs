@@ -10,6 +10,10 @@ export const EXEMPTIONS = [
     type: /^(User|ClientHost|SqliteConnection|Statement|SocketFactoryArgs|OffsetToCommit)$/,
   },
   {
+    reason: 'it names an event, so a program may pass a whole one, with all its keys',
+    name: /^rooms: ServerRoom\.(edit|erase|remove) 1$/,
+  },
+  {
     reason: 'the constructor of an error must not throw another error',
     type: /^(ClientErrorOptions|ErrorPlace|FileErrorOptions)$/,
   },
