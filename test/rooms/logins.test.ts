@@ -17,6 +17,29 @@ beforeAll(async () => {
 });
 afterAll(() => site[Symbol.asyncDispose]());
 
+/** The page's start waits for its storage in four steps of 250 ms. From now on, every storage takes longer than that. */
+const slowDownStorage = (tab: Page): Promise<void> =>
+  tab.evaluate(`{
+    const { setTimeout } = globalThis;
+    globalThis.setTimeout = (work, ms) => (ms === 250 ? (queueMicrotask(work), 0) : setTimeout(work, ms));
+  }`);
+
+it('a tab with a slow storage shows nothing of the leader if its address is that of another app', async () => {
+  await using context = await patientContext(browser);
+  onTestFinished(() => site.setOnline(true));
+  site.setOnline(false);
+  const leader = await site.visit(context, 'app');
+  await call(leader, 'open', 'ann', 'slow');
+  await call(leader, 'publish', 'secret');
+  const stranger = await site.visit(context, 'app');
+  await slowDownStorage(stranger);
+  await call(stranger, 'open', 'ann', 'slow', { url: '/other' });
+  await expect
+    .poll(() => call(stranger, 'status'))
+    .toMatchObject({ pending: 0, storageProblem: expect.stringContaining('OtherApp') });
+  expect(await call(stranger, 'shown')).toBe('');
+});
+
 it('a tab with a token sends the writes of a leader without one, and another server gets none', async () => {
   await using context = await patientContext(browser);
   await using staging = await startRoomsSite({});
@@ -132,6 +155,67 @@ describe('with a JSON Web Token in the url, and without the option `user`', () =
     await bob.close();
     await openAs(context, 'ann', 'subjects');
     await expect.poll(() => site.stored('subjects')).toBe('of bob,of ann');
+  });
+
+  it('another user gets a storage of their own although the storage is slow', async () => {
+    await using context = await patientContext(browser);
+    const ann = await openAs(context, 'ann', 'slow-subjects');
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+    await ann.close();
+    site.login.id = 'bob';
+    const bob = await site.visit(context, 'app');
+    await slowDownStorage(bob);
+    await bob.evaluate(
+      `app.open(undefined, 'slow-subjects', { url: '/bus?token=${tokenOf('bob')}' })`,
+    );
+    await expect
+      .poll(() => call(bob, 'status'))
+      .toMatchObject({ connection: 'online', user: { id: 'bob' }, isDurable: true });
+  });
+
+  /** As if the tab had ended between the notes of its user and of its app. A server of 0.2.0 leaves the same. */
+  const forgetApp = (tab: Page): Promise<void> =>
+    tab.evaluate(`new Promise((resolve) => {
+      indexedDB.open('odradek.rooms/chat').onsuccess = ({ target: { result: database } }) => {
+        const transaction = database.transaction('tables', 'readwrite');
+        const tables = transaction.objectStore('tables');
+        tables.get(['app', 0]).onsuccess = ({ target: { result } }) =>
+          tables.put({ ...result, id: undefined }, ['app', 0]);
+        transaction.oncomplete = () => resolve(database.close());
+      };
+    })`);
+
+  it('another user is kept out of a storage that has a user but no app', async () => {
+    await using context = await patientContext(browser);
+    const ann = await openAs(context, 'ann', 'no-app');
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+    site.setOnline(false);
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'offline' });
+    await call(ann, 'publish', 'of ann');
+    await forgetApp(ann);
+    await ann.close();
+
+    const offline = await openAs(context, 'bob', 'no-app');
+    expect(await call(offline, 'status')).toMatchObject({ pending: 0, isDurable: false });
+    await offline.close();
+    site.setOnline(true);
+    const online = await openAs(context, 'bob', 'no-app');
+    await expect
+      .poll(() => call(online, 'status'))
+      .toMatchObject({ connection: 'online', pending: 0, isDurable: true });
+    await online.close();
+    expect(await site.stored('no-app')).toBe('');
+    await openAs(context, 'ann', 'no-app');
+    await expect.poll(() => site.stored('no-app')).toBe('of ann');
+  });
+
+  it('another user with an opaque token does not join a tab whose storage has no app', async () => {
+    await using context = await patientContext(browser);
+    const ann = await openAs(context, 'ann', 'no-app-shared', '1');
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+    await forgetApp(ann);
+    const bob = await openAs(context, 'bob', 'no-app-shared', '2');
+    await expect.poll(() => call(bob, 'status')).toMatchObject({ user: { id: 'bob' } });
   });
 
   it.each(['a first visit', 'a cleared storage'])(

@@ -107,7 +107,9 @@ export async function assertOwnApp(
 async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<unknown> {
   // A page's first use of Web Locks takes some milliseconds longer. This call spends them while the database opens.
   navigator.locks.query().catch(() => {});
-  const trying = within(START_MS, database.tryWrite(), () => LATE);
+  const writing = database.tryWrite();
+  // A token may be that of another user, who needs another storage. Only the claim can tell.
+  const trying = hasToken(claim.address) ? writing : within(START_MS, writing, () => LATE);
   database.admitAfter((storage) => assertOwnApp(storage, claim));
   const claiming = database.admit!().catch((error: unknown) => error);
   const problem = await trying;
@@ -304,10 +306,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
         }
         this.#session ??= new SharedSession({
           ...{ clock: this.#host.clock, lobby: lobbyOf(storageName), database, front },
-          prepare: async () => {
-            await storage.admit?.();
-            await this.#lastWrites?.adoptAll();
-          },
+          admit: () => storage.admit?.(),
+          prepare: () => this.#lastWrites?.adoptAll(),
           session: () => this.#sessionOptions(),
           onSession: (problem) => {
             this.storageProblem = problem;

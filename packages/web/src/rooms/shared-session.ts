@@ -20,6 +20,8 @@ export interface SharedSessionOptions {
   readonly lobby: string;
   readonly database: string;
   readonly front: RoomFront;
+  /** Rejects if the storage is that of another app. Until it resolves, the tab uses no session. */
+  readonly admit: () => Promise<void> | undefined;
   /** A session sends what it finds in the storage, so it opens after this. */
   readonly prepare: () => Promise<void> | undefined;
   readonly session: () => Omit<SessionOptions, 'storage' | 'onFenced'>;
@@ -53,6 +55,9 @@ const QUERIES_WAIT: ToFront = {
 /** A session of an earlier release may take the answer to a query for the rows of a topic, and would get it wrong. */
 const asksQuery = (message: ToSession): boolean =>
   message.type === 'want' && message.want.kind === 'rows' && message.want.topic.includes('?');
+
+const problemOf = (error: unknown): string =>
+  `the storage of rooms cannot be opened: ${String(error)}`;
 
 export class SharedSession {
   readonly #options: SharedSessionOptions;
@@ -101,6 +106,7 @@ export class SharedSession {
       // Only other tabs need this lock, once they know the name. So the session opens meanwhile.
       const locking = holdLock(name, signal);
       locking.catch(() => {});
+      await this.#options.admit();
       await this.#options.prepare();
       if (signal.aborted) return;
       const onFenced = (): void => this.#election.resign();
@@ -116,7 +122,7 @@ export class SharedSession {
       onSession();
       await whenAborted(signal);
     } catch (error) {
-      if (!signal.aborted) onSession(`the storage of rooms cannot be opened: ${String(error)}`);
+      if (!signal.aborted) onSession(problemOf(error));
       throw error;
     } finally {
       await lead.session?.close();
@@ -206,9 +212,13 @@ export class SharedSession {
       channel.close();
     });
     onRelease(session, signal, () => this.#relink());
-    holdLock(link, signal).then(
+    Promise.all([holdLock(link, signal), this.#options.admit()]).then(
       () => (signal.aborted ? undefined : this.#lobby.post({ type: 'attach', session, link })),
-      () => (signal.aborted ? undefined : this.#unlink()),
+      (error: unknown) => {
+        if (signal.aborted) return;
+        this.#unlink();
+        onSession(problemOf(error));
+      },
     );
   }
 

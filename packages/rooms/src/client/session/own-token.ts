@@ -38,16 +38,16 @@ const readBoth = (storage: RoomStorage): Promise<[StoredApp, Head | undefined]> 
     Promise.all([readApp(transaction), readHead(transaction)]),
   );
 
-/** False if no server tells. */
-async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean> {
+/** Undefined if no server tells. */
+async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean | undefined> {
   const user = await askForUser(claim);
-  if (!user) return false;
+  if (!user) return undefined;
   if (user !== owner) await claim.onOtherUser?.(user);
   return user === owner;
 }
 
 /**
- * Before the first welcome, only the claims tell whose writes a storage has. If they have changed for the same user, the app may
+ * Until a storage has an app, only the claims tell whose writes a storage has. If they have changed for the same user, the app may
  * be another one, so `refusePending` leaves the decision to the app's code. Resolves with the reason if the storage must not be used.
  */
 export async function whyNotForClaims(
@@ -58,10 +58,14 @@ export async function whyNotForClaims(
   if (!claimsOf(claim.address)) return undefined;
   const [app, head] = await readBoth(storage);
   const changed = changedClaims(app, claim.address);
-  if (app.id || head?.user || changed.length === 0) return undefined;
+  if (app.id || changed.length === 0) return undefined;
+  // A storage has a user and no app if a tab has ended between the two notes, or if the server is too old to name its app.
+  if (head?.user && !(await isOfUser(claim, head.user.id))) return OTHER_TOKEN;
   const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
   if (!mayGetWrites && !head?.pending && !head?.refused) return undefined;
-  if (changed.includes(SUBJECT)) {
+  if (head?.user) {
+    if (!(await askForApp(claim))) return undefined;
+  } else if (changed.includes(SUBJECT)) {
     if (!(await isOfUser(claim, claim.user))) return OTHER_SUBJECT;
   } else if (!(await askForApp(claim))) return OTHER_TOKEN;
   if (mayGetWrites) return OTHER_TOKEN;
@@ -85,8 +89,16 @@ export async function whyNotForToken(
   const [app, head] = await readBoth(storage);
   const changed = changedClaims(app, address);
   if (!hasOtherToken(app, address)) return void reachedApps?.add(app.id);
-  if (!app.id || reachedApps?.has(app.id)) return undefined;
+  if (reachedApps?.has(app.id)) return undefined;
   const isShared = await claim.isShared?.();
+  if (!app.id) {
+    const isOther =
+      head?.user &&
+      isShared &&
+      !claim.knowsUsers &&
+      (await isOfUser(claim, head.user.id)) === false;
+    return isOther ? OTHER_TOKEN : undefined;
+  }
   const needsAnswer = app.isTokenStrict || changed.length > 0;
   if (!isShared && !needsAnswer) return undefined;
   const id = await askApp();
