@@ -3,9 +3,17 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { MIB, TestServer, openDevice } from './virtual-files.ts';
 import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
 import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
-import { countUnsentFiles } from '../../../packages/rooms/src/client/files/hook.ts';
+import {
+  countUnsentFiles,
+  hasResentWrites,
+} from '../../../packages/rooms/src/client/files/hook.ts';
 import { FileStore } from '../../../packages/rooms/src/client/files/stores.ts';
-import { KEPT, WRITES } from '../../../packages/rooms/src/client/storage/format.ts';
+import {
+  KEPT,
+  WRITES,
+  writeHead,
+  type Head,
+} from '../../../packages/rooms/src/client/storage/format.ts';
 
 let server: TestServer;
 let ann: ReturnType<typeof openDevice>;
@@ -134,8 +142,62 @@ describe('an upload', () => {
     ann.reconnect();
     const counted = ann.front.verifiedUnsent();
     await server.pass(6);
-    expect(await counted).toMatchObject({ pending: 0 });
+    expect(await counted).toMatchObject({ pending: 0, unverified: 0 });
     expect(ann.errors).toMatchObject([{ errorName: 'Unavailable' }]);
+  });
+
+  it('lets a sign-out count a write that is made during its check', async () => {
+    await uploaded(10);
+    server.onStatus = () => new Promise(() => {});
+    ann.reconnect();
+    const counted = ann.front.verifiedUnsent();
+    await server.pass(1);
+    await ann.front.room('a').publish('messages', { value: 'late' });
+    await server.pass(6);
+    expect(await counted).toMatchObject({ pending: 1 });
+  });
+
+  describe('after lost writes were queued again', () => {
+    const setHead = (fields: Partial<Head>): Promise<void> =>
+      ann.outbox.transact('strict', async (all) =>
+        writeHead(all, { ...EMPTY_HEAD, resent: 1, ...fields }),
+      );
+    const EMPTY_HEAD = { writer: 'w', sequence: 0, pending: 0, refused: 0, bytes: 0, epoch: 1 };
+    async function unverified(): Promise<number> {
+      const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
+      return counted.unverified;
+    }
+
+    it.each(['hangs', 'fails', 'is offline'])(
+      'counts as unverified if the server %s',
+      async (how) => {
+        await uploaded(10);
+        ann.setOnline(false);
+        await setHead({});
+        server.onStatus = () =>
+          how === 'hangs' ? new Promise(() => {}) : Promise.reject(new Error('down'));
+        ann.setOnline(how !== 'is offline');
+        expect(await unverified()).toBe(1);
+        server.onStatus = async () => {};
+        ann.reconnect();
+        expect(await unverified()).toBe(0);
+      },
+    );
+
+    it('is confirmed without a sign-out, but only when the lost writes are answered', async () => {
+      const file = await uploaded(10);
+      server.statuses.delete(file.key);
+      await setHead({ hasLoss: true });
+      ann.reconnect();
+      await server.pass(10);
+      expect(await hasResentWrites(ann.outbox)).toBe(true);
+      server.expect(file);
+      await setHead({});
+      await server.pass(10);
+      expect(server.statuses.get(file.key)).toBe('ready');
+      ann.setOnline(false);
+      expect(await unverified()).toBe(0);
+    });
   });
 
   it('is repeated if the check of its kept write takes minutes', async () => {

@@ -2,6 +2,7 @@ import { openRooms } from 'odradek/app';
 import { attach, uploads, type FileRef } from 'odradek/files';
 import { fileStorage } from 'odradek/storage';
 import { expect, it } from 'vitest';
+import { openClients } from '../../../packages/web/src/files/open-clients.ts';
 import { brokerWith, newPlace, odradek } from '../../files/stores/servers.ts';
 import { startLink } from '../../page/files/link.ts';
 
@@ -40,4 +41,40 @@ it('uploads again what the restore of a backup has lost', async () => {
   rooms.resume();
   for (const [key, ref] of Object.entries({ first, second }))
     await expect.poll(() => textOf(ref)).toBe(key.repeat(100_000));
+});
+
+it('lets no sign-out delete a lost file after another client has resent its write', async () => {
+  const at = await newPlace();
+  const lost = await brokerWith({ dataDir: at('data') });
+  await using link = await startLink(Number(new URL(lost.url!).port));
+  const open = () =>
+    openRooms({ name: 'app', user: 'ann', url: link.url, storage: fileStorage(at('device')) });
+  expect((await odradek(['backup', at('backup'), '-d', at('data')])).said).toMatch(/^exit 0/);
+  const first = await open();
+  const photo = await attach(first.room(ROOM), new Blob(['only copy']));
+  await first.room(ROOM).publish('photos', { key: 'a', value: { photo } });
+  await uploads(first).flush();
+  await first.close();
+  await lost.stop();
+  expect((await odradek(['restore', at('backup'), '-d', at('new')])).said).toMatch(/^exit 0/);
+  const restored = await brokerWith({ dataDir: at('new') });
+  link.serverPort = Number(new URL(restored.url!).port);
+
+  // These clients are those of a page that has not loaded the code for files.
+  const { onOpen } = openClients;
+  delete openClients.onOpen;
+  try {
+    await using resending = await open();
+    await expect.poll(() => restored.room(ROOM).read('photos')).toHaveLength(1);
+    await resending.flush();
+    await expect(resending.signOut()).rejects.toMatchObject({ pending: 0, unverified: 1 });
+  } finally {
+    openClients.onOpen = onOpen!;
+  }
+  await using last = await open();
+  await expect.poll(last.getSnapshot).toMatchObject({ connection: 'online' });
+  await uploads(last).flush();
+  expect(await last.signOut()).toEqual({ isErased: true });
+  const bytes = await (await restored.room(ROOM).readFile(photo)).bytes();
+  expect(Buffer.from(bytes).toString()).toBe('only copy');
 });

@@ -3,7 +3,12 @@ export type * from './api.ts';
 export { connectToRooms, linkDirectly } from './connect.ts';
 export type { RoomConnectOptions } from './connect.ts';
 export { RoomError } from './errors.ts';
-export { countUnsentFiles, needsFileCode } from './files/hook.ts';
+export {
+  countDoubtedFiles,
+  countUnsentFiles,
+  hasResentWrites,
+  needsFileCode,
+} from './files/hook.ts';
 export type { FileHome } from './files/hook.ts';
 export { RoomFront } from './front/front.ts';
 export type { FrontOptions } from './front/front.ts';

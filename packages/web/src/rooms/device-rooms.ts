@@ -1,7 +1,8 @@
 /** `openRooms` with the option `storage`. That option brings this code along, so other pages do not load it. */
 import { AuthenticationFailed } from '@odradek/client/client-errors';
 import type { Dial } from '@odradek/ports';
-import { countUnsent, countUnsentFiles, hasClaimsOf, hasToken } from '@odradek/rooms/client';
+import { countDoubtedFiles, countUnsent, countUnsentFiles } from '@odradek/rooms/client';
+import { hasClaimsOf, hasResentWrites, hasToken } from '@odradek/rooms/client';
 import type { ClosableStorage, RoomStorage, StorageAdapter } from '@odradek/rooms/client';
 import { AdapterFiles } from '../files/adapter-files.ts';
 import { toConsole } from '../listeners.ts';
@@ -79,8 +80,12 @@ function check(options: OpenRoomsOptions): void {
     );
 }
 
-const countFiles = async (files: AdapterFiles): Promise<Unsent[]> =>
-  (await files.exists()) ? [await countUnsentFiles(files)] : [];
+/** @param outbox - the storage with the writes, unless the code for files has verified the files */
+async function countFiles(files: AdapterFiles, outbox?: RoomStorage): Promise<Unsent[]> {
+  if (!(await files.exists())) return [];
+  const doubted = outbox && (await hasResentWrites(outbox)) ? [await countDoubtedFiles(files)] : [];
+  return [...doubted, await countUnsentFiles(files)];
+}
 
 function readerOf(adapter: StorageAdapter, address: string): StoreReader {
   async function readIn<T>(name: string, read: (storage: RoomStorage) => Promise<T>): Promise<T> {
@@ -90,7 +95,7 @@ function readerOf(adapter: StorageAdapter, address: string): StoreReader {
   const count = (storageName: string): Promise<Unsent[]> =>
     readIn(storageName, async (storage) => {
       const files = new AdapterFiles(adapter, storageName, storage);
-      const ofFiles = await countFiles(files).finally(() => files.close());
+      const ofFiles = await countFiles(files, storage).finally(() => files.close());
       return [await countUnsent(storage), ...ofFiles];
     });
   return {
@@ -172,7 +177,7 @@ class DeviceRooms extends PageRooms {
       data.parts.push({
         unsent: async () => [
           await opened.front.verifiedUnsent(),
-          ...(await countFiles(home.storage)),
+          ...(await countFiles(home.storage, opened.front.files.part ? undefined : storage)),
         ],
         stop: () => opened.stop(),
       });

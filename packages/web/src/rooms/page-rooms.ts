@@ -30,7 +30,7 @@ import { dialerOfRooms, roomsUrlOf, watchNetwork } from './page-host.ts';
 import { RoomDatabase } from './room-database.ts';
 import { SharedSession } from './shared-session.ts';
 import { StoreOrder } from './store-order.ts';
-import { countFilesOf, countWritesOf, readIn } from './unopened-store.ts';
+import { countDoubtedFilesOf, countFilesOf, countWritesOf, readIn } from './unopened-store.ts';
 
 type Options = Omit<OpenRoomsOptions, 'storage'> & { readonly network?: BusNetwork };
 
@@ -176,10 +176,12 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     main?.include(rooms);
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack, claim);
+    const cannotVerifyFiles = (): boolean => !!lack || !rooms.front.files.part;
     const unsent = async (): Promise<Unsent[]> => [
       await rooms.front.verifiedUnsent(),
       // A full storage still has the writes of earlier visits.
       ...(lack && !register.failure ? await countWritesOf(storageName) : []),
+      ...(cannotVerifyFiles() && !register.failure ? await countDoubtedFilesOf(storageName) : []),
       ...(register.failure ? [] : await countFilesOf(storageName)),
       // Without a storage, this tab's files are in its memory.
       ...(lack && rooms.front.files.part ? [rooms.front.files.part.unsent()] : []),

@@ -1,5 +1,6 @@
 /** Reads the databases of a store whose rooms this tab does not use. */
-import { countUnsent, countUnsentFiles, hasClaimsOf, hasToken } from '@odradek/rooms/client';
+import { countDoubtedFiles, countUnsent, countUnsentFiles } from '@odradek/rooms/client';
+import { hasClaimsOf, hasResentWrites, hasToken } from '@odradek/rooms/client';
 import type { RoomStorage } from '@odradek/rooms/client';
 import { isAny, type StoreReader } from '../users/further-stores.ts';
 import { fileDatabaseOf, hasNotes, roomDatabaseOf } from '../users/page-storage.ts';
@@ -24,8 +25,15 @@ export const countWritesOf = async (storageName: string): Promise<Unsent[]> =>
 export const countFilesOf = async (storageName: string): Promise<Unsent[]> =>
   [(await readIn(fileDatabaseOf(storageName), countUnsentFiles)) ?? []].flat();
 
+/** Counts the rooms with cached files that a restore may have lost. */
+export async function countDoubtedFilesOf(storageName: string): Promise<Unsent[]> {
+  if (!(await readIn(roomDatabaseOf(storageName), hasResentWrites))) return [];
+  return [(await readIn(fileDatabaseOf(storageName), countDoubtedFiles)) ?? []].flat();
+}
+
 export const countRoomsOf = async (storageName: string): Promise<Unsent[]> => [
   ...(await countWritesOf(storageName)),
+  ...(await countDoubtedFilesOf(storageName)),
   ...(await countFilesOf(storageName)),
 ];
 

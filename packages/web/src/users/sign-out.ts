@@ -35,8 +35,8 @@ export class UnsentRecords extends ClientError {
   /** The number of records and files that the server has refused, and that were neither sent again nor discarded. */
   readonly refused: number;
   /**
-   * After a restore of the server, the number of rooms in which the client has not yet found out which of its writes are
-   * lost. Each may have several. It is 0 unless the client knows of a loss.
+   * After a restore of the server, the number of rooms in which the client has not yet found out which of its writes or files
+   * are lost. Each may have several. It is 0 unless the client knows of a loss.
    */
   readonly unverified: number;
   /** The sum of `pending`, `refused` and `unverified`. */

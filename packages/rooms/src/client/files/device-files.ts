@@ -28,6 +28,7 @@ import { isUnsent, type Entry, type RoomFile } from './format.ts';
 import { RecentChanges, doubtedIn, referredIn, writtenIn } from './hints.ts';
 import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';
 import { Job } from './job.ts';
+import { LossCheck } from './loss-check.ts';
 import type { BlobLike, FilePorts, News, TabListener, Tabs } from './ports.ts';
 import { Reading, type Purpose, type ReadingContext } from './reading.ts';
 import { Reserve } from './reserve.ts';
@@ -45,8 +46,6 @@ const BUDGET_BYTES_IN_MEMORY = 32 * 2 ** 20;
 const FAILURES_REPORTED = 5;
 /** How long `attach` waits for a first connection to name the user. */
 const USER_MS = 30_000;
-/** How long a sign-out waits to learn whether a restore has lost files. */
-const VERIFY_MS = 5_000;
 
 const alone = ({ onLead }: TabListener): Tabs => ({
   setCandidate: onLead,
@@ -64,6 +63,7 @@ export class DeviceFiles implements FilesPart {
   readonly #drafts: Drafts;
   readonly #uploader: Uploader;
   readonly #review: Review;
+  readonly #lossCheck: LossCheck;
   readonly #changes: RecentChanges;
   /** A storage fails for a moment while the browser clears it. */
   readonly #loading: Job;
@@ -87,6 +87,7 @@ export class DeviceFiles implements FilesPart {
     this.#drafts = new Drafts(context, watch);
     this.#uploader = new Uploader(context, this.space);
     this.#review = new Review(context, watch, this.space);
+    this.#lossCheck = new LossCheck(context, this.#review);
     this.#context = {
       ...context,
       watch,
@@ -187,28 +188,15 @@ export class DeviceFiles implements FilesPart {
     await this.#until(isDone, options).finally(() => checking.setRunning(false));
   }
 
-  async verify(): Promise<void> {
-    const { catalog, clock, report } = this.#context;
-    const signal = new AbortSource();
-    const timer = new Timer(clock);
-    const overdue = new Promise<never>((_, reject) => {
-      timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
-    });
-    try {
-      await Promise.race([catalog.loaded().then(() => this.#review.confirmOwn(signal)), overdue]);
-    } catch (error) {
-      signal.abort(error);
-      const reason = `it is unknown whether the server still has the user's files: ${messageOf(error)}`;
-      report(new RoomError({ errorName: 'Unavailable', reason }));
-    } finally {
-      timer.clear();
-    }
+  verify(): Promise<number> {
+    return this.#lossCheck.verify();
   }
 
   hear(message: ToFront): void {
     const { watch, tell } = this.#context;
     if (this.#drafts.size > 0) this.#drafts.written(writtenIn(message));
     if (message.type === 'writes') this.#review.written(() => writtenIn(message));
+    if (message.type === 'status') this.#lossCheck.job.wake();
     if (this.#connection !== 'online') return;
     if (message.type === 'erased') return this.#review.erased(message.tags, message.delayMs);
     this.#changes.hear(message);
@@ -317,6 +305,7 @@ export class DeviceFiles implements FilesPart {
     this.#isLeading = isLeading;
     this.#drafts.leadChanged();
     this.#uploader.job.setRunning(isLeading);
+    this.#lossCheck.job.setRunning(isLeading);
     if (isLeading) this.#review.restart();
   }
 

@@ -1,6 +1,7 @@
 /** All that the rest of the client knows about files. Every page downloads this module, and none of the others in this folder. */
 import type { Random } from '@odradek/ports';
 import type { ToFront } from '../link.ts';
+import { countRooms, readHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 
 /** Where a client sends and stores its files. Without `storageName` and `storage`, they stay in memory. */
@@ -32,8 +33,11 @@ export interface FilesPart {
   /** The outbox has met a full quota. */
   makeSpace(): void;
   flush(): Promise<void>;
-  /** Queues the user's files that a restore has lost. It never rejects, and gives up after some seconds. */
-  verify(): Promise<void>;
+  /**
+   * Queues the user's files that a restore has lost, and gives up after some seconds. If a loss of writes is known, it
+   * resolves with the number of rooms whose files the server has not confirmed.
+   */
+  verify(): Promise<number>;
   /** It also works after `close`. */
   unsent(): UnsentFiles;
   close(): void;
@@ -61,6 +65,17 @@ export const needsFileCode = async (storage: RoomStorage): Promise<boolean> =>
 
 export async function countUnsentFiles(storage: RoomStorage): Promise<UnsentFiles> {
   return countEntries((await storage.transact('read', (it) => it.list(UNSENT))) as []);
+}
+
+export const hasResentWrites = async (outbox: RoomStorage): Promise<boolean> =>
+  !!(await outbox.transact('read', readHead))?.resent;
+
+/** Stands in for `verify` where the code for files does not run, if `hasResentWrites`. It cannot tell whose the files are. */
+export async function countDoubtedFiles(
+  storage: RoomStorage,
+): Promise<UnsentFiles & { readonly unverified: number }> {
+  const cached = (await storage.transact('read', (it) => it.list(CACHED))) as [];
+  return { pending: 0, refused: 0, unverified: countRooms(cached) };
 }
 
 export function countEntries(entries: readonly { readonly state: string }[]): UnsentFiles {

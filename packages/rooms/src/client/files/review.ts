@@ -120,19 +120,28 @@ export class Review {
    * so it asks no further after a request that finds no loss.
    */
   async confirmOwn(signal: AbortSignalLike, room?: string): Promise<void> {
-    const { catalog, isOnline, user } = this.#context;
+    const { catalog, isOnline } = this.#context;
     if (!isOnline()) return;
-    const isInDoubt = (entry: Entry): boolean =>
-      entry.state === 'cached' &&
-      entry.room === (room ?? entry.room) &&
-      !this.#confirmed.has(entry.path) &&
-      isOwnerOf(user()!, entry.ref.id);
-    const entries = catalog.list(isInDoubt);
+    const entries = this.unconfirmedOwn().filter((it) => it.room === (room ?? it.room));
     for (let hasLoss = true; hasLoss && entries.length > 0;) {
       const newest = entries.splice(-STATUS_FILES_MAX);
       await this.#judge(newest, false, signal);
       hasLoss = newest.some(({ path }) => catalog.get(path)?.state === 'uploading');
     }
+  }
+
+  confirmAllOwn(signal: AbortSignalLike): Promise<void> {
+    return this.#judge(this.unconfirmedOwn(), false, signal);
+  }
+
+  /** The user's own cached files that the server has not confirmed during this connection. */
+  unconfirmedOwn(): Entry[] {
+    const { catalog, user } = this.#context;
+    const owner = user();
+    return catalog.list(
+      ({ state, path, ref }) =>
+        state === 'cached' && !this.#confirmed.has(path) && (!owner || isOwnerOf(owner, ref.id)),
+    );
   }
 
   async #reviewOpened(signal: AbortSignalLike): Promise<void> {

@@ -179,7 +179,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
 
   /**
    * Counts what a sign-out would delete, after the session has verified the kept writes. If a loss is known, `unverified` is
-   * the number of rooms that it could not verify in time.
+   * the number of rooms whose writes or files it could not verify in time.
    */
   async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
     const { clock, mirror, wants, publisher } = this.#context;
@@ -195,11 +195,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
       });
       timer.clear();
     }
+    const withFiles = (await this.files.part?.verify()) ?? 0;
     const told = this.#roomsAtRisk;
     const stored = await publisher.unsent();
-    // The files come second, because the server awaits a lost one only when its record is back.
-    await this.files.part?.verify();
-    return { ...stored, unverified: told ?? stored.unverified ?? 0 };
+    // A room may be in doubt for both reasons.
+    return { ...stored, unverified: Math.max(withFiles, told ?? stored.unverified ?? 0) };
   }
 
   get outbox(): Pick<Publisher, 'unsent' | 'adopt'> {

@@ -405,7 +405,8 @@ export class Outbox {
         pending += 1;
         bytes += write.body!.length;
       }
-      writeHead(transaction, { ...head, pending, bytes, hasLoss: this.hasLoss });
+      const resent = (head.resent ?? 0) + revived.length || undefined;
+      writeHead(transaction, { ...head, pending, bytes, hasLoss: this.hasLoss, resent });
       return onDone;
     });
     done();

@@ -51,6 +51,8 @@ export interface Head {
   readonly lastUndone?: number;
   /** A restore has lost kept writes, and not all rooms have been verified since. */
   readonly hasLoss?: true | undefined;
+  /** How many lost writes were queued again since the server has last confirmed the user's files (loss-check.ts). */
+  readonly resent?: number | undefined;
   readonly hold?: Hold;
   /** Addresses that tabs may still have were taken from `StoredApp.addresses`, because they may lead to another app. */
   readonly hasDroppedAddresses?: boolean;
@@ -193,8 +195,8 @@ export interface KeptLane {
 export const laneKeyOf = ({ room, topic }: Pick<NewWrite, 'room' | 'topic'>): string =>
   `${room}|${topic}`;
 
-export const countRooms = (lanes: Iterable<KeptLane>): number =>
-  new Set(Array.from(lanes, ({ room }) => room)).size;
+export const countRooms = (all: Iterable<{ readonly room: string }>): number =>
+  new Set(Array.from(all, ({ room }) => room)).size;
 
 export interface CopiedRecord extends RoomRecord {
   /** Set if this storage's writer has written it. */

@@ -1,0 +1,79 @@
+/**
+ * A restore that has lost a write may also have lost the files of that write. The server tells so only when the record is
+ * back. From the resending until that answer, `resent` in the outbox's head keeps a sign-out from deleting the user's cached files.
+ */
+import { AbortSource } from '@odradek/client/abort-source';
+import type { AbortSignalLike } from '@odradek/ports';
+import { messageOf } from '@odradek/ports/errors';
+import { RoomError } from '../errors.ts';
+import { countRooms, readHead, writeHead } from '../storage/format.ts';
+import { Timer } from '../timer.ts';
+import type { FilesContext } from './context.ts';
+import { hasResentWrites } from './hook.ts';
+import { Job } from './job.ts';
+import type { Review } from './review.ts';
+
+/** How long a sign-out waits to learn whether a restore has lost files. */
+const VERIFY_MS = 5_000;
+/** While resent writes wait for their answers, the head is read at this interval. */
+const LOOK_MS = 5_000;
+
+export class LossCheck {
+  /** Runs in the leading tab. */
+  readonly job: Job;
+  readonly #context: FilesContext;
+  readonly #review: Review;
+
+  constructor(context: FilesContext, review: Review) {
+    this.#context = context;
+    this.#review = review;
+    this.job = new Job(context, {
+      step: async (signal) => ((await this.#settle(signal)) ? undefined : LOOK_MS),
+      onFailure: context.onFailure,
+    });
+  }
+
+  /** As in `FilesPart`. */
+  async verify(): Promise<number> {
+    const { catalog, clock, outbox, report } = this.#context;
+    const signal = new AbortSource();
+    const timer = new Timer(clock);
+    const overdue = new Promise<never>((_, reject) => {
+      timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
+    });
+    const ask = async (): Promise<void> => {
+      await catalog.loaded();
+      await this.#settle(signal);
+      await this.#review.confirmOwn(signal);
+    };
+    try {
+      await Promise.race([ask(), overdue]);
+    } catch (error) {
+      signal.abort(error);
+      const reason = `it is unknown whether the server still has the user's files: ${messageOf(error)}`;
+      report(new RoomError({ errorName: 'Unavailable', reason }));
+    } finally {
+      timer.clear();
+    }
+    if (!(await hasResentWrites(outbox))) return 0;
+    await catalog.reload();
+    return countRooms(this.#review.unconfirmedOwn());
+  }
+
+  /** Resolves with whether no doubt is left. */
+  async #settle(signal: AbortSignalLike): Promise<boolean> {
+    const { catalog, outbox, isOnline } = this.#context;
+    const head = await outbox.transact('read', readHead);
+    if (!head?.resent) return true;
+    if (head.pending > 0 || head.hasLoss) return false;
+    await catalog.reload();
+    if (!isOnline()) return false;
+    await this.#review.confirmAllOwn(signal);
+    return outbox.transact('relaxed', async (transaction) => {
+      const present = await readHead(transaction);
+      if (!present || present.resent !== head.resent) return false;
+      writeHead(transaction, { ...present, resent: undefined });
+      return true;
+    });
+  }
+}
