@@ -1,7 +1,7 @@
 /** Opens what servers have stored about a restore of which nothing has told them (unnoted-restores/make.mjs). */
 import { Consumer, Producer } from '@odradek/client';
 import * as product from '@odradek/rooms';
-import type { StorageKey } from '@odradek/rooms/client';
+import { hasResentWrites, type StorageKey } from '@odradek/rooms/client';
 import { hostJobs } from '@odradek/simulator/testing';
 import {
   ClientPage,
@@ -301,4 +301,15 @@ describe('a loss that a page of c22dd4b8 knows of', () => {
     const { visit } = await open('known-loss-c22dd4b8');
     expect(await visit('ann', await earlierClient())).toEqual({ writes: 1, refusals: [] });
   });
+});
+
+it('the resent writes that a page of 7cb72216 has counted are still known after a visit of 0.3.0', async () => {
+  const { world, pageOf } = await open('resent-count-7cb72216');
+  const page = await pageOf('ann');
+  page.client = await earlierClient();
+  const front = page.front();
+  await page.lead();
+  await world.result(front.room('team').publish('notes', { value: 'later' }));
+  await world.result(front.flush());
+  expect(await world.result(hasResentWrites(page.storage))).toBe(true);
 });

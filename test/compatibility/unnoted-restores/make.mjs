@@ -213,6 +213,14 @@ const FILLERS = {
     assert.equal((await world.result(ann.front.verifiedUnsent())).unverified, 1);
   },
 
+  /** Ann has resent a lost note, in a page without the code for files. */
+  async 'resent-count'({ notes, open, accepted, restore, visit }) {
+    const ann = await open('ann');
+    await accepted(ann.room.publish(notes, { value: 'lost' }));
+    await restore();
+    await visit(ann);
+  },
+
   'repeated-events': renameEvent,
 
   /** A second restore has lost the repeated call and its note. Only the proof in Ann's page knows of them. */
