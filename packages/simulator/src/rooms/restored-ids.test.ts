@@ -187,6 +187,20 @@ describe('a write that claims the former position of an event of another user', 
     expect(ann.refusals).toEqual(['Superseded']);
   });
 
+  it.each([true, false])(
+    'does not take a pending removal (offset taken: %s)',
+    async (isOffsetTaken) => {
+      const { ann, bob, world, restore, claim, authors } = await startWithClaim();
+      const [question] = bob.messages();
+      await restore({ isOffsetTaken });
+      await world.result(bob.room.remove(chat, question!));
+      await claim();
+      await bob.comeBack();
+      await ann.comeBack();
+      expect([await authors(), bob.refusals]).toEqual([['eve', 'ann'], ['EventMissing']]);
+    },
+  );
+
   it('does not take its lost edit', async () => {
     const { ann, bob, accepted, restore, claim, events } = await startWithClaim();
     await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));

@@ -3,7 +3,8 @@ import { editOf } from '../../records/changes.ts';
 import { currentEvent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { eventAt } from '../log/identity.ts';
-import { parseProof, writerKeyOf, type LogRecord, type WriteName } from '../log/log-record.ts';
+import { hasSignedPosition, parseProof, writerKeyOf } from '../log/log-record.ts';
+import type { LogRecord, WriteName } from '../log/log-record.ts';
 import type { SentWrite } from './validate-form.ts';
 
 /** The lane cannot decide an earlier write again while this one waits, so the wait has to end. */
@@ -43,9 +44,13 @@ export async function eventOfPage(
     name && (await partition.ask((store) => store.writes.find(room, name.writer, name.sequence)));
   if (typeof written === 'object') return currentEvent(partition, room, written.offset);
   const event = await eventAt(partition, room, position);
+  if (event === undefined) return undefined;
+  if (event.offset === position.offset && event.timestampMs === position.timestampMs) return event;
   // Another page may have claimed the former position of a lost event.
-  const isOfOther = name && event?.offset !== position.offset && event?.writer !== name.writer;
-  return isOfOther ? undefined : event;
+  const isMeant = name
+    ? event.writer === name.writer
+    : hasSignedPosition(event, position) || event.author === changer.author;
+  return isMeant ? event : undefined;
 }
 
 export interface EventName {

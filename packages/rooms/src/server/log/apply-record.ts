@@ -1,5 +1,4 @@
 /** The one place where a committed record gets its meaning for the state of its room. */
-import { ID_HEADER, headerText } from '../../records/changes.ts';
 import type { PartitionStore } from '../../store/partition-store.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
 import { changeIn, eventNamesIn, ownerOf } from './change-marks.ts';
@@ -8,9 +7,9 @@ import { deletedEventKeyOf } from './event-endings.ts';
 import {
   SERVER_WRITER,
   STREAM_STATE_KEY,
-  claimOfEvent,
   earlyChangesKeyOf,
   firstPositionKeyOf,
+  hasSignedPosition,
   isOfPage,
   parseProof,
   producerKeyOf,
@@ -101,8 +100,7 @@ function rememberNotes(writes: Writes, record: LogRecord): void {
 function rememberFirstPosition(writes: Writes, event: LogRecord, firstOffset: number): void {
   const first = { offset: firstOffset, timestampMs: event.acceptedMs };
   const key = firstPositionKeyOf(first);
-  const isSigned = headerText(event, ID_HEADER) === claimOfEvent(first);
-  if (isSigned || typeof writes.find(event.room, key, 0) !== 'object')
+  if (hasSignedPosition(event, first) || typeof writes.find(event.room, key, 0) !== 'object')
     writes.add(event.room, key, 0, event.offset);
 }
 

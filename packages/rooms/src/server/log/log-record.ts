@@ -22,7 +22,7 @@ import type { Position, RoomRecord } from '../../records/room-record.ts';
 import type { StoredRow } from '../../store/state/row-format.ts';
 import { encodeRecord } from '../../wire/records.ts';
 import { SEAL_HEADER, TopicSeals } from '@odradek/protocol/seal';
-import { REPLACES_HEADER } from '../../records/changes.ts';
+import { ID_HEADER, REPLACES_HEADER, headerText } from '../../records/changes.ts';
 import { headersThatCount, sealScopeOf } from '../../records/passed-headers.ts';
 
 /** Of an encoded record's offset, timestamp and lengths. */
@@ -79,6 +79,10 @@ export function parseProof(text: string): WriteName | undefined {
 /** What the writes that concern one event take turns by, as those of a row do by its key. */
 export const claimOfEvent = (event: WriteName | Position): string =>
   'writer' in event ? `${event.writer}:${event.sequence}` : `${event.offset}@${event.timestampMs}`;
+
+/** Whether a server has confirmed that a resent event has had this position, and so has made that its id. */
+export const hasSignedPosition = (event: LogRecord, position: Position): boolean =>
+  headerText(event, ID_HEADER) === claimOfEvent(position);
 
 /** What it takes to read the records of a topic. */
 export interface TopicFormat {
