@@ -13,7 +13,7 @@ import {
   type RoomsWorld,
 } from '@odradek/simulator/testing/rooms';
 import { expect, it } from 'vitest';
-import { askForUser } from '../../packages/rooms/src/client/session/ask-server.ts';
+import { askForLogin } from '../../packages/rooms/src/client/session/ask-server.ts';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
 import { hideFields } from '../../packages/simulator/src/testing/client-page.ts';
 import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
@@ -67,7 +67,8 @@ it('tells a page whose token it has', async () => {
   const { process, cluster } = startClient(world.environment, 'tab', 'tab');
   const dial = () =>
     world.network.dialFrom(process)({ host: world.servers[0]!.machine, port: ROOMS_PORT });
-  expect(await world.result(askForUser({ clock: cluster.host.clock, dial }))).toBe('ann');
+  const login = await world.result(askForLogin({ clock: cluster.host.clock, dial }));
+  expect(login?.user?.id).toBe('ann');
 });
 
 it('an erasure names it, because it cannot confirm', async () => {

@@ -13,7 +13,11 @@ import { INSTALLED, SOURCES, call, startRoomsSite, type RoomsSite } from '../pag
 const browser = sharedChromium();
 let site: RoomsSite;
 beforeAll(async () => {
-  site = await startRoomsSite({ app: [INSTALLED, `${SOURCES.app} app.openRooms = openRooms;`] });
+  const files = `import { attach, uploads } from 'odradek/files'; app.files = { attach, uploads };`;
+  site = await startRoomsSite({
+    app: [INSTALLED, `${SOURCES.app} app.openRooms = openRooms;`],
+    files: [INSTALLED, `${SOURCES.app} ${files}`],
+  });
 });
 afterAll(() => site[Symbol.asyncDispose]());
 
@@ -38,6 +42,24 @@ it('a tab with a slow storage shows nothing of the leader if its address is that
     .poll(() => call(stranger, 'status'))
     .toMatchObject({ pending: 0, storageProblem: expect.stringContaining('OtherApp') });
   expect(await call(stranger, 'shown')).toBe('');
+});
+
+it('a tab with a slow storage lists no files of another app', async () => {
+  await using context = await patientContext(browser);
+  const owner = await site.visit(context, 'files');
+  await call(owner, 'open', 'ann', 'slow-files');
+  await expect.poll(() => call(owner, 'status')).toMatchObject({ connection: 'online' });
+  await owner.evaluate(`app.files.attach(app.room, new File(['secret'], 'secret.txt'))`);
+  await owner.close();
+  const stranger = await site.visit(context, 'files');
+  await slowDownStorage(stranger);
+  await stranger.evaluate(`app.open('ann', 'slow-files', {
+    url: '/other',
+    onError: ({ message }) => (globalThis.reported = (globalThis.reported ?? '') + message),
+  })`);
+  await stranger.evaluate('void app.files.uploads(app.opened).subscribe(() => {})');
+  await expect.poll(() => stranger.evaluate('globalThis.reported')).toMatch(/files wait.*OtherApp/);
+  expect(await stranger.evaluate('app.files.uploads(app.opened).getSnapshot()')).toEqual([]);
 });
 
 it('a tab with a token sends the writes of a leader without one, and another server gets none', async () => {
@@ -207,6 +229,67 @@ describe('with a JSON Web Token in the url, and without the option `user`', () =
     expect(await site.stored('no-app')).toBe('');
     await openAs(context, 'ann', 'no-app');
     await expect.poll(() => site.stored('no-app')).toBe('of ann');
+  });
+
+  /** As if the tab had ended after the register had got its user, and before the storage had. */
+  const forgetUser = (tab: Page): Promise<void> =>
+    tab.evaluate(`new Promise((resolve) => {
+      indexedDB.open('odradek.rooms/chat').onsuccess = ({ target: { result: database } }) => {
+        const transaction = database.transaction('tables', 'readwrite');
+        const tables = transaction.objectStore('tables');
+        tables.get(['head', 0]).onsuccess = ({ target: { result } }) =>
+          tables.put({ ...result, user: undefined }, ['head', 0]);
+        transaction.oncomplete = () => resolve(database.close());
+      };
+    })`);
+
+  it('another user is kept out of a storage whose user only the register knows', async () => {
+    await using context = await patientContext(browser);
+    const ann = await openAs(context, 'ann', 'no-user');
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'online' });
+    site.setOnline(false);
+    await expect.poll(() => call(ann, 'status')).toMatchObject({ connection: 'offline' });
+    await forgetApp(ann);
+    await forgetUser(ann);
+    await ann.close();
+
+    const bob = await openAs(context, 'bob', 'no-user');
+    await call(bob, 'publish', 'of bob');
+    await bob.close();
+    site.setOnline(true);
+    const back = await openAs(context, 'ann', 'no-user');
+    await expect.poll(() => call(back, 'status')).toMatchObject({ connection: 'online' });
+    expect(await call(back, 'status')).toMatchObject({ pending: 0, refused: 0 });
+    expect(await site.stored('no-user')).toBe('');
+  });
+
+  it('another user does not get the writes of a first visit because the storage has hung', async () => {
+    await using context = await patientContext(browser);
+    site.setOnline(false);
+    const ann = await openAs(context, 'ann', 'hung');
+    await call(ann, 'publish', 'of ann');
+    await ann.close();
+    const hanging = await site.visit(context, 'app');
+    await hanging.evaluate(`new Promise((resolve) => {
+      indexedDB.open('odradek.rooms/chat').onsuccess = ({ target: { result: database } }) => {
+        const tables = database.transaction('tables', 'readwrite').objectStore('tables');
+        const hold = () => resolve(void (tables.get(0).onsuccess = hold));
+        tables.get(0).onsuccess = hold;
+      };
+    })`);
+    site.setOnline(true);
+    const alone = await openAs(context, 'bob', 'hung');
+    await expect
+      .poll(() => call(alone, 'status'))
+      .toMatchObject({ connection: 'online', isDurable: false });
+    await Promise.all([hanging.close(), alone.close()]);
+
+    const bob = await openAs(context, 'bob', 'hung');
+    await expect.poll(() => call(bob, 'status')).toMatchObject({ connection: 'online' });
+    expect(await call(bob, 'status')).toMatchObject({ pending: 0, refused: 0 });
+    await bob.close();
+    await openAs(context, 'ann', 'hung');
+    await expect.poll(() => site.stored('hung')).toBe('of ann');
   });
 
   it('another user with an opaque token does not join a tab whose storage has no app', async () => {

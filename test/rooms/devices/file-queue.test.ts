@@ -184,6 +184,16 @@ describe('an upload', () => {
       },
     );
 
+    it('stays in doubt while its lost write is refused, because the app may resend that', async () => {
+      const file = await uploaded(10);
+      server.statuses.delete(file.key);
+      await setHead({ refused: 1 });
+      ann.reconnect();
+      await server.pass(10);
+      ann.setOnline(false);
+      expect(await unverified()).toBe(1);
+    });
+
     it('is confirmed without a sign-out, but only when the lost writes are answered', async () => {
       const file = await uploaded(10);
       server.statuses.delete(file.key);

@@ -177,15 +177,18 @@ describe('a write that claims the former position of an event of another user', 
     expect(await authors()).toEqual(['eve']);
   });
 
-  it('does not let the event return after its erasure', async () => {
-    const { ann, restore, claim, erase, authors } = await startWithClaim();
-    await restore();
-    await claim();
-    await erase();
-    await ann.comeBack();
-    expect(await authors()).not.toContain('ann');
-    expect(ann.refusals).toEqual(['Superseded']);
-  });
+  it.each([true, false])(
+    'does not let the event return after its erasure (offset taken: %s)',
+    async (isOffsetTaken) => {
+      const { ann, restore, claim, erase, authors } = await startWithClaim();
+      await restore({ isOffsetTaken });
+      await claim();
+      await erase();
+      await ann.comeBack();
+      expect(await authors()).not.toContain('ann');
+      expect(ann.refusals).toEqual(['Superseded']);
+    },
+  );
 
   it.each([true, false])(
     'does not take a pending removal (offset taken: %s)',
@@ -198,6 +201,18 @@ describe('a write that claims the former position of an event of another user', 
       await bob.comeBack();
       await ann.comeBack();
       expect([await authors(), bob.refusals]).toEqual([['eve', 'ann'], ['EventMissing']]);
+    },
+  );
+
+  it.each([true, false])(
+    'is not removed by server code (offset taken: %s)',
+    async (isOffsetTaken) => {
+      const { world, server, restore, claim, events, authors } = await startWithClaim();
+      const [question] = await events();
+      await restore({ isOffsetTaken });
+      await claim();
+      expect(await world.result(server().room(TRIP).remove(chat, question!))).toBe(false);
+      expect(await authors()).toEqual(['eve']);
     },
   );
 

@@ -39,6 +39,9 @@ function sharedPorts(
 ): Pick<FilePorts, 'storage' | 'sharesQuota' | 'joinTabs'> {
   let listener: TabListener;
   const storage = new RoomDatabase(fileDatabaseOf(storageName), () => listener.onCleared());
+  const { outbox } = front.files;
+  // After a slow start, it is not known yet whether the storage is that of this app.
+  if (outbox instanceof RoomDatabase) storage.admitAfter(async () => outbox.admit?.());
   return {
     storage,
     sharesQuota: true,

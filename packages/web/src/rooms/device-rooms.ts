@@ -175,10 +175,10 @@ class DeviceRooms extends PageRooms {
       await opened.front.outbox.unsent();
       if (guard.lockout !== undefined) throw new AuthenticationFailed(guard.lockout.message);
       data.parts.push({
-        unsent: async () => [
-          await opened.front.verifiedUnsent(),
-          ...(await countFiles(home.storage, opened.front.files.part ? undefined : storage)),
-        ],
+        async unsent() {
+          const outbox = opened.front.files.part ? undefined : storage;
+          return [await opened.front.verifiedUnsent(), ...(await countFiles(home.storage, outbox))];
+        },
         stop: () => opened.stop(),
       });
       return opened;

@@ -110,6 +110,8 @@ async function problemWith(database: RoomDatabase, claim: PageClaim): Promise<un
   const writing = database.tryWrite();
   // A token may be that of another user, who needs another storage. Only the claim can tell.
   const trying = hasToken(claim.address) ? writing : within(START_MS, writing, () => LATE);
+  // If the storage fails before the claim has an answer, it is unknown whose writes it has.
+  if (hasToken(claim.address)) claim.refusal = OTHER_TOKEN;
   database.admitAfter((storage) => assertOwnApp(storage, claim));
   const claiming = database.admit!().catch((error: unknown) => error);
   const problem = await trying;
@@ -176,16 +178,19 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     main?.include(rooms);
     if (lack === undefined) await soon(rooms.#share(database));
     else await rooms.#goAlone(lack, claim);
-    const cannotVerifyFiles = (): boolean => !!lack || !rooms.front.files.part;
-    const unsent = async (): Promise<Unsent[]> => [
-      await rooms.front.verifiedUnsent(),
-      // A full storage still has the writes of earlier visits.
-      ...(lack && !register.failure ? await countWritesOf(storageName) : []),
-      ...(cannotVerifyFiles() && !register.failure ? await countDoubtedFilesOf(storageName) : []),
-      ...(register.failure ? [] : await countFilesOf(storageName)),
-      // Without a storage, this tab's files are in its memory.
-      ...(lack && rooms.front.files.part ? [rooms.front.files.part.unsent()] : []),
-    ];
+    const unsent = async (): Promise<Unsent[]> => {
+      const { front } = rooms;
+      const verifiesFiles = !lack && front.files.part;
+      return [
+        await front.verifiedUnsent(),
+        // A full storage still has the writes of earlier visits.
+        ...(lack && !register.failure ? await countWritesOf(storageName) : []),
+        ...(verifiesFiles || register.failure ? [] : await countDoubtedFilesOf(storageName)),
+        ...(register.failure ? [] : await countFilesOf(storageName)),
+        // Without a storage, this tab's files are in its memory.
+        ...(lack && front.files.part ? [front.files.part.unsent()] : []),
+      ];
+    };
     data.parts.push({ unsent, stop: () => rooms.stop() });
     return rooms;
   }

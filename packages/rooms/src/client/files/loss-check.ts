@@ -65,7 +65,8 @@ export class LossCheck {
     const { catalog, outbox, isOnline } = this.#context;
     const head = await outbox.transact('read', readHead);
     if (!head?.resent) return true;
-    if (head.pending > 0 || head.hasLoss) return false;
+    // The app may resend a refused write, and only then does the server ask for its files.
+    if (head.pending > 0 || head.refused > 0 || head.hasLoss) return false;
     await catalog.reload();
     if (!isOnline()) return false;
     await this.#review.confirmAllOwn(signal);

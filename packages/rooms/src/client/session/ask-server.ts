@@ -21,8 +21,9 @@ interface Reply {
 export const askForApp = async (asking: Asking): Promise<string | undefined> =>
   (await ask(asking, async () => ({ asksApp: true })))?.app?.id;
 
-export const askForUser = async (asking: Asking): Promise<string | undefined> =>
-  (await ask(asking, async () => ({ token: await asking.credentials?.() })))?.user?.id;
+/** A server of 0.2.0 names only the user. */
+export const askForLogin = (asking: Asking): Promise<Reply | undefined> =>
+  ask(asking, async () => ({ token: await asking.credentials?.() }));
 
 function ask(
   { clock, dial }: Asking,

@@ -1,7 +1,7 @@
 /** A token in the address can choose the app and the user. This decides whether a client with a new token may use a storage. */
 import { APP, readApp, readHead, type Head, type StoredApp } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { askForApp, askForUser, type Asking } from './ask-server.ts';
+import { askForApp, askForLogin, type Asking } from './ask-server.ts';
 import {
   ISSUER,
   SUBJECT,
@@ -39,8 +39,12 @@ const readBoth = (storage: RoomStorage): Promise<[StoredApp, Head | undefined]> 
   );
 
 /** Undefined if no server tells. */
-async function isOfUser(claim: TokenClaim, owner?: string): Promise<boolean | undefined> {
-  const user = await askForUser(claim);
+async function isOfUser(
+  claim: TokenClaim,
+  owner: string | undefined,
+  login: ReturnType<typeof askForLogin> = askForLogin(claim),
+): Promise<boolean | undefined> {
+  const user = (await login)?.user?.id;
   if (!user) return undefined;
   if (user !== owner) await claim.onOtherUser?.(user);
   return user === owner;
@@ -59,15 +63,19 @@ export async function whyNotForClaims(
   const [app, head] = await readBoth(storage);
   const changed = changedClaims(app, claim.address);
   if (app.id || changed.length === 0) return undefined;
-  // A storage has a user and no app if a tab has ended between the two notes, or if the server is too old to name its app.
-  if (head?.user && !(await isOfUser(claim, head.user.id))) return OTHER_TOKEN;
   const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
-  if (!mayGetWrites && !head?.pending && !head?.refused) return undefined;
+  const hasWrites = mayGetWrites || head?.pending || head?.refused;
   if (head?.user) {
-    if (!(await askForApp(claim))) return undefined;
+    // A tab has ended between the notes of the user and of the app, or the server is too old to name its app.
+    const login = askForLogin(claim);
+    if (!(await isOfUser(claim, head.user.id, login))) return OTHER_TOKEN;
+    if (!(await login)?.app) return undefined;
   } else if (changed.includes(SUBJECT)) {
-    if (!(await isOfUser(claim, claim.user))) return OTHER_SUBJECT;
-  } else if (!(await askForApp(claim))) return OTHER_TOKEN;
+    // The register gets a user before the storage does, and would hand this client's writes to that user.
+    const isRegistered = claim.user !== undefined && !claim.knowsUsers;
+    if ((hasWrites || isRegistered) && !(await isOfUser(claim, claim.user))) return OTHER_SUBJECT;
+  } else if (hasWrites && !(await askForApp(claim))) return OTHER_TOKEN;
+  if (!hasWrites) return undefined;
   if (mayGetWrites) return OTHER_TOKEN;
   await refusePending();
   return undefined;

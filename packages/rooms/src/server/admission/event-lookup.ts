@@ -59,6 +59,12 @@ export interface EventName {
   readonly timestampMs: number | undefined;
 }
 
+/** Whether the event may be another one, whose page has claimed the named position after a restore. */
+export const mayOnlyClaim = (found: LogRecord, { offset, timestampMs }: EventName): boolean =>
+  timestampMs !== undefined &&
+  (found.offset !== offset || found.timestampMs > timestampMs) &&
+  !hasSignedPosition(found, { offset, timestampMs });
+
 /** For the app's server code. Call it within `whenSynced`. */
 export async function findEvent(
   partition: FollowedPartition,

@@ -1,7 +1,6 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
-import { sharedIdOf } from '../../records/changes.ts';
 import type { Position } from '../../records/room-record.ts';
-import { findEvent, type EventName } from '../admission/event-lookup.ts';
+import { findEvent, mayOnlyClaim, type EventName } from '../admission/event-lookup.ts';
 import { changeMark, eventNamesIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -45,7 +44,8 @@ export async function eraseEvent(
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
   if (named.timestampMs !== undefined) {
     const erasure: EventErasure = { type: 'event', ...name, timestampMs: named.timestampMs };
-    if (mayBeLost(erasure, event)) await eraseLost(services, unfinished, log, erasure);
+    if (event === undefined || mayOnlyClaim(event, erasure))
+      await eraseLost(services, unfinished, log, erasure);
   }
   if (event === undefined) {
     // An earlier attempt may have left only the files.
@@ -58,11 +58,6 @@ export async function eraseEvent(
   const { timestampMs = event.timestampMs } = named;
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
-
-/** An event at another offset may only claim to be the named one, unless it has that id. */
-const mayBeLost = (named: Position, found: LogRecord | undefined): boolean =>
-  found === undefined ||
-  (found.offset !== named.offset && sharedIdOf(found) !== claimOfEvent(named));
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */
 async function eraseLost(
