@@ -67,6 +67,17 @@ describe('after a restore', () => {
     120_000,
   );
 
+  it('a page that signs out at once waits for its first connection', async () => {
+    const { world, page, missing } = await start(3);
+    page.crash();
+    page.setOffline(false);
+    const front = page.front();
+    const counting = front.verifiedUnsent();
+    void page.lead();
+    const { pending } = await world.result(counting);
+    expect((await missing()).length).toBeLessThanOrEqual(pending);
+  });
+
   it('the server proves the end of its log once, and not for each room', async () => {
     const { world, page, front, rooms, comeBack, sent } = await start(400);
     await comeBack();

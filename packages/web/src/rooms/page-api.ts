@@ -94,7 +94,7 @@ export interface Rooms
   /**
    * Closes the rooms in all tabs, and deletes all that is stored under this name for this user. It also works offline.
    * It does not count the records in the outbox of an `openBus` with `upstream`: sign out with that bus.
-   * While online, it first waits up to 5 seconds for the server to confirm that no restore has lost an accepted write.
+   * While online or connecting, it first waits up to 5 seconds for the server to confirm that no restore has lost an accepted write.
    *
    * @throws UnsentRecords when more writes are pending or refused than `discardUnsent` allows. A room that the client has
    * not checked since it has learned of a restore counts as one. Nothing has changed then.

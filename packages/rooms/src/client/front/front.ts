@@ -184,7 +184,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
   async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
     const { clock, mirror, wants, publisher } = this.#context;
     const timer = new Timer(clock);
-    if (mirror.unverified) {
+    // A page may open its rooms only to sign out.
+    const isEarly = this.#status.connection === 'connecting' && (await publisher.hasKept());
+    if (isEarly || mirror.unverified) {
       timer.set(VERIFY_MS, () => this.#verifying.check());
       await this.#verifying.until(() => {
         const { connection } = this.#status;

@@ -204,6 +204,12 @@ export class Publisher {
     return countUnsent(this.#options.storage);
   }
 
+  /** Whether the storage has accepted writes that a restore could lose. */
+  async hasKept(): Promise<boolean> {
+    const reading = this.#options.storage.transact('read', (it) => it.list(KEPT_LANES, 1));
+    return (await reading.catch(storageFailed)).length > 0;
+  }
+
   async flush(options?: WaitOptions): Promise<void> {
     checkOptions('flush', options, WAIT_OPTIONS);
     if (this.#isClosed) throw new ClientClosed('the client is closed');
