@@ -113,10 +113,11 @@ describe(`three brokers with ${PARTITIONS} partitions of three replicas`, () => 
     await until(async () => ((await leadersBy(other)).get(victim) ?? 0) === 0);
     const seenMs = Math.round(performance.now() - killedAt);
     expect((await leadersBy(other)).get(-1)).toBeUndefined();
+    // On a busy machine the other broker can become the controller.
     const fenced = () =>
-      brokers
-        .broker(controllerId)
-        .log.find(
+      [controllerId, other]
+        .flatMap((it) => brokers.broker(it).log)
+        .find(
           (it) => it.msg === 'a broker sent no heartbeats and is fenced' && it['nodeId'] === victim,
         );
     // The other broker may receive the change before the controller has logged it.
