@@ -328,7 +328,9 @@ describe.each([
     }
     const [present] = (await it.entriesOf(comments))[1]!;
     expect(present).not.toBe(former);
-    const log = () => JSON.stringify(it.world.trace.lastLines(`s${it.bob.page.server + 1}`));
+    // With peers, the server that owns the room decides the write.
+    const log = () =>
+      JSON.stringify(it.world.servers.map((_, at) => it.world.trace.lastLines(`s${at + 1}`)));
     return { ...it, former, present, log };
   }
 
