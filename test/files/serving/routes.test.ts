@@ -177,6 +177,19 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
     }
   });
 
+  it('tells only the owner that no record has referred to a file yet', async () => {
+    const [stored, removed] = [await site.store(digits), await site.refer(digits)];
+    await site.room.publish(posts, { key: removed.id, value: null });
+    const files = [stored, removed, referenceTo(digits)];
+    const body = JSON.stringify({ files: files.map((it) => ({ room: ROOM, key: fileKeyOf(it) })) });
+    const expected = { ann: { status: 'unknown', isUnused: true }, bob: { status: 'unknown' } };
+    for (const [user, last] of Object.entries(expected)) {
+      const response = await site.ask(user, 'status', { method: 'POST', body });
+      const reply = (await response.json()) as { files: unknown };
+      expect(reply.files).toEqual([{ status: 'ready' }, { status: 'unknown' }, last]);
+    }
+  });
+
   it('refuses a malformed request for the status', async () => {
     const many = JSON.stringify({
       files: Array.from({ length: 201 }, () => ({ room: ROOM, key: '' })),

@@ -234,6 +234,42 @@ describe('an upload', () => {
   });
 });
 
+describe.each(['a draft', 'an uploaded file'])(
+  '%s of a call that has run in a database',
+  (kind) => {
+    async function called({ isUnused = true, isOutside = true } = {}): Promise<RoomFile> {
+      const file = await (kind === 'a draft' ? ann.attach(10) : uploaded(10));
+      const body = Buffer.from(JSON.stringify(file.ref));
+      await ann.outbox.transact('strict', async (all) =>
+        all.put(KEPT, 0, { place: 0, body, isOutside }),
+      );
+      server.statuses.delete(file.key);
+      if (isUnused) server.unused.add(file.key);
+      ann.reconnect();
+      return file;
+    }
+
+    it('counts as unsent until its row arrives, and is then uploaded', async () => {
+      const file = await called();
+      for (const seconds of [2, 700]) {
+        await server.pass(seconds);
+        expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 1, refused: 0 });
+      }
+      const [isDiscarded] = await Promise.all([ann.files.discard(file), server.pass(1)]);
+      expect(isDiscarded).toBe(false);
+      server.expect(file);
+      await server.pass(310);
+      expect([server.statuses.get(file.key), ann.errors]).toEqual(['ready', []]);
+    });
+
+    it.each([{ isUnused: false }, { isOutside: false }])('does not with %j', async (fields) => {
+      await called(fields);
+      await server.pass(70);
+      expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 0, refused: 0 });
+    });
+  },
+);
+
 describe("the user's own file that the server denies after a connect", () => {
   async function denied(quota = Infinity) {
     const file = await uploaded(10);

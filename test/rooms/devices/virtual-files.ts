@@ -51,6 +51,8 @@ export class TestServer implements FileServer {
   readonly random = seededRandom(1);
   /** By key. */
   readonly statuses = new Map<string, FileStatus>();
+  /** The keys that no record has referred to, as far as the log knows. */
+  readonly unused = new Set<string>();
   readonly contents = new Map<string, Buffer>();
   readonly counts = { sent: 0, fetched: 0, asked: 0 };
   /** Whom it finds in each request, if not the device's user. */
@@ -69,6 +71,7 @@ export class TestServer implements FileServer {
     const answers = files.map(({ key, wantsTicket }) => ({
       status: this.statuses.get(key) ?? 'unknown',
       ticket: wantsTicket ? ticket : undefined,
+      isUnused: (!this.statuses.has(key) && this.unused.has(key)) || undefined,
     }));
     return { user: '', files: answers };
   };

@@ -41,6 +41,8 @@ export interface StatusReply {
   /** In the order of the request. */
   readonly files: readonly {
     readonly status: FileStatus;
+    /** Only for the owner of an 'unknown' file: the room knows of no record that has referred to it. Earlier servers never send it. */
+    readonly isUnused?: true | undefined;
     /** As `?ticket=`, it stands in for the token of this request, for this file alone. A `<video>` cannot send a header. */
     readonly ticket?:
       | {

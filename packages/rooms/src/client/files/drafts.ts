@@ -4,8 +4,8 @@ import type { FileStatus } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
 import type { EntryEvent } from './entry.machine.ts';
 import { lacksRecord, type Entry } from './format.ts';
-import { idsInWrites } from './mentions.ts';
-import { askStatus, type Question, type StatusWatch } from './status-watch.ts';
+import { idsInDatabaseCalls, idsInWrites } from './mentions.ts';
+import { askStatus, type Answer, type Question, type StatusWatch } from './status-watch.ts';
 
 export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
   ready: 'server.has',
@@ -73,10 +73,11 @@ export class Drafts {
   }
 
   /** Asks the server now. Those that are still drafts afterwards had no record. */
-  async check(drafts: readonly Entry[], signal: AbortSignalLike): Promise<void> {
+  async check(drafts: readonly Entry[], signal: AbortSignalLike): Promise<Answer[]> {
     const answers = await askStatus(this.#context, drafts, signal);
     for (const [at, entry] of drafts.entries())
       await this.#context.catalog.send(entry, EVENT_OF_STATUS[answers[at]!.status]);
+    return answers;
   }
 
   /** Resolves with false if the file stays, because a write or a record may need its bytes. */
@@ -95,7 +96,8 @@ export class Drafts {
     const { outbox, catalog } = this.#context;
     if ((await idsInWrites(outbox, 'unsent')).has(draft.ref.id)) return true;
     if (!this.#context.isOnline()) return (await idsInWrites(outbox, 'all')).has(draft.ref.id);
-    await this.check([draft], signal);
+    const [answer] = await this.check([draft], signal);
+    if (answer!.isUnused && (await idsInDatabaseCalls(outbox)).has(draft.ref.id)) return true;
     return catalog.get(draft.path)?.state === 'uploading';
   }
 }

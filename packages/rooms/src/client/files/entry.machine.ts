@@ -7,6 +7,7 @@ const always = {
   'reference.lost': 'ignored',
   'reference.written': 'ignored',
   'record.removed': 'orphaned',
+  'record.awaited': 'ignored',
   'upload.refused': 'ignored',
   'retry.requested': 'ignored',
   'file.erased': 'removed',
@@ -47,7 +48,7 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
         'space.needed': 'removed',
       },
     },
-    /** The server has the file. A download begins here. If a restore loses the file, its owner uploads it again. */
+    /** The server has the file. A download begins here. If a restore loses the file, its owner uploads it again. It is a draft while its row is only in Postgres. */
     cached: {
       on: {
         ...always,
@@ -55,6 +56,7 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
         'server.has': 'ignored',
         'reference.lost': 'removed',
         'record.removed': 'removed',
+        'record.awaited': 'draft',
         'space.needed': 'removed',
       },
     },

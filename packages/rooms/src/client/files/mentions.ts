@@ -36,3 +36,11 @@ export async function idsInWrites(
       for (const id of idsIn(body)) ids.add(id);
   return ids;
 }
+
+/** The files of the kept calls that have run in a database. Their rows can reach the room much later than their answers. */
+export async function idsInDatabaseCalls(outbox: RoomStorage): Promise<Set<string>> {
+  const ids = new Set<string>();
+  for await (const { body, isOutside } of writesIn<KeptWrite>(outbox, KEPT, (it) => it.place))
+    if (isOutside) for (const id of idsIn(body)) ids.add(id);
+  return ids;
+}

@@ -12,7 +12,7 @@ import type { EntryEvent } from './entry.machine.ts';
 import { throwIfAborted } from './failures.ts';
 import { isUnsent, type Entry } from './format.ts';
 import { Job, pause } from './job.ts';
-import { idsInWrites } from './mentions.ts';
+import { idsInDatabaseCalls, idsInWrites } from './mentions.ts';
 import type { Space } from './space.ts';
 import { askStatus, type StatusWatch } from './status-watch.ts';
 
@@ -126,7 +126,7 @@ export class Review {
     for (let hasLoss = true; hasLoss && entries.length > 0;) {
       const newest = entries.splice(-STATUS_FILES_MAX);
       await this.#judge(newest, false, signal);
-      hasLoss = newest.some(({ path }) => catalog.get(path)?.state === 'uploading');
+      hasLoss = newest.some(({ path }) => (catalog.get(path)?.state ?? 'cached') !== 'cached');
     }
   }
 
@@ -206,13 +206,17 @@ export class Review {
     const { catalog } = this.#context;
     const answers = await askStatus(this.#context, entries, signal);
     const ownUnknown: Entry[] = [];
+    const awaited = await this.#awaitedAmong(
+      entries.filter(({ state }, at) => state === 'cached' && answers[at]!.isUnused),
+    );
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       throwIfAborted(signal);
       if (status === 'ready' || (EVENT_OF_STATUS[status] === 'server.awaits' && isUnsent(entry)))
         this.#confirmed.add(entry.path);
       const isOwn = isOwnerOf(this.#context.user()!, entry.ref.id);
-      if (isOwn && status === 'unknown') ownUnknown.push(entry);
+      if (awaited.has(entry)) await catalog.send(entry, 'record.awaited');
+      else if (isOwn && status === 'unknown') ownUnknown.push(entry);
       else if (isOwn || EVENT_OF_STATUS[status] !== 'server.awaits')
         await catalog.send(entry, EVENT_OF_STATUS[status]);
     }
@@ -224,6 +228,13 @@ export class Review {
     );
     await this.#withhold(waiting);
     await this.#removeUnused(unused, signal);
+  }
+
+  /** Takes files that no record has referred to yet, and finds those whose rows a database may still deliver. */
+  async #awaitedAmong(unused: readonly Entry[]): Promise<Set<Entry>> {
+    if (unused.length === 0) return new Set();
+    const ids = await idsInDatabaseCalls(this.#context.outbox);
+    return new Set(unused.filter(({ ref }) => ids.has(ref.id)));
   }
 
   /** These files stay in case their records return. Meanwhile, only those of pending and refused writes are shown. */
@@ -268,14 +279,19 @@ export class Review {
     const everWritten = needsAll ? await idsInWrites(outbox, 'all') : undefined;
     const written = await idsInWrites(outbox, 'unsent');
     const answers = await askStatus(this.#context, entries, signal);
+    const wasWritten = (entry: Entry): boolean =>
+      hadRecord(entry) || !!everWritten?.has(entry.ref.id);
+    const awaited = await this.#awaitedAmong(
+      entries.filter((entry, at) => answers[at]!.isUnused && wasWritten(entry)),
+    );
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
-      else if (written.has(entry.ref.id)) await catalog.setWithheld(entry, false);
+      else if (written.has(entry.ref.id) || awaited.has(entry))
+        await catalog.setWithheld(entry, false);
       else if (mayReturn && everWritten!.has(entry.ref.id)) await catalog.setWithheld(entry, true);
       else if (this.#hasExpired(entry)) await catalog.send(entry, 'file.unwanted');
-      else if (hadRecord(entry) || everWritten?.has(entry.ref.id))
-        await catalog.send(entry, 'record.removed');
+      else if (wasWritten(entry)) await catalog.send(entry, 'record.removed');
     }
   }
 

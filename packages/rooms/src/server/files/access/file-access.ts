@@ -69,6 +69,7 @@ export class FileAccess implements RoomFiles {
     return {
       identity: visitor.identity,
       status: (request) => statusesOf(visitor, request).catch(fail),
+      isUnused: (place) => visitor.drafts.has(place),
       roomTags: () => roomTagsOf(visitor),
       uploadOf: (place) => uploadOf(visitor, place).catch(fail),
       append: (place, offset, body) => append(visitor, place, offset, body).catch(fail),

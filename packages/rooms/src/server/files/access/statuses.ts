@@ -87,7 +87,7 @@ async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
   // The owner's device may still have bytes that it must erase, too.
   const isGone = isOwner && (await contents.isGone(place.room, idInFileKey(place.key)));
   // That device also keeps a file whose record was removed before the upload.
-  const mayBeOrphan = isOwner && !isGone && !roomsWithFiles.has(place.room);
+  const mayBeOrphan = isOwner && !isGone;
   if (mayBeOrphan && (await references.firstUseMs(place.room, place.key)) !== undefined)
     roomsWithFiles.add(place.room);
   else if (mayBeOrphan) visitor.drafts.add(place);
