@@ -204,18 +204,6 @@ describe('a write that claims the former position of an event of another user', 
     },
   );
 
-  it.each([true, false])(
-    'is not removed by server code (offset taken: %s)',
-    async (isOffsetTaken) => {
-      const { world, server, restore, claim, events, authors } = await startWithClaim();
-      const [question] = await events();
-      await restore({ isOffsetTaken });
-      await claim();
-      expect(await world.result(server().room(TRIP).remove(chat, question!))).toBe(false);
-      expect(await authors()).toEqual(['eve']);
-    },
-  );
-
   it('does not take its lost edit', async () => {
     const { ann, bob, accepted, restore, claim, events } = await startWithClaim();
     await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));

@@ -6,7 +6,7 @@ import { splitName } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { Admitted } from '../admission/app-writes.ts';
 import { whyPublishedTwice } from '../admission/converted-twice.ts';
-import { findEvent, mayOnlyClaim, type EventName } from '../admission/event-lookup.ts';
+import { findEvent, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { beginInDatabases, type Remaining } from '../erasure/databases.ts';
@@ -105,8 +105,7 @@ export function roomOwner(
     ),
     markFor: atRoom(services, 'mark', async (request) => {
       const { partition } = logOf(request);
-      const found = await partition.whenSynced(() => findEvent(partition, request.room, request));
-      const event = found && mayOnlyClaim(found, request) ? undefined : found;
+      const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
       const refusal =
         request.content.isConverted &&
         (await whyPublishedTwice(services, ownTopic(app, request), request.content, event));
