@@ -204,6 +204,20 @@ describe('a write that claims the former position of an event of another user', 
     },
   );
 
+  it.each([true, false])(
+    'is neither edited nor removed by server code (offset taken: %s)',
+    async (isOffsetTaken) => {
+      const { world, server, restore, claim, events } = await startWithClaim();
+      const [question] = await events();
+      await restore({ isOffsetTaken });
+      await claim();
+      const room = server().room(TRIP);
+      expect(await world.result(room.edit(chat, question!, 'edited'))).toBe(false);
+      expect(await world.result(room.remove(chat, question!))).toBe(false);
+      expect(await events()).toMatchObject([{ author: 'eve', value: 'of eve' }]);
+    },
+  );
+
   it('does not take its lost edit', async () => {
     const { ann, bob, accepted, restore, claim, events } = await startWithClaim();
     await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));

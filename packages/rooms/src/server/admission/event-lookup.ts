@@ -57,6 +57,8 @@ export interface EventName {
   readonly offset: number;
   /** Only with it can an event be told from one that has got its offset after a restore. */
   readonly timestampMs: number | undefined;
+  /** It tells an event from that of another user, who has claimed its former position. */
+  readonly eventAuthor?: string | undefined;
 }
 
 /** Whether the event may be another one, whose page has claimed the named position after a restore. */
@@ -69,11 +71,12 @@ export const mayOnlyClaim = (found: LogRecord, { offset, timestampMs }: EventNam
 export async function findEvent(
   partition: FollowedPartition,
   room: string,
-  { offset, timestampMs }: EventName,
+  { offset, timestampMs, eventAuthor }: EventName,
 ): Promise<LogRecord | undefined> {
   if (timestampMs === undefined) return currentEvent(partition, room, offset);
   const named = await eventAt(partition, room, { offset, timestampMs });
-  if (named !== undefined) return named;
+  const isOfOther = named?.author !== (eventAuthor ?? named?.author);
+  if (named && !(isOfOther && mayOnlyClaim(named, { offset, timestampMs }))) return named;
   // A handler gets an edit with the offset of its event, but with its own time.
   const event = await currentEvent(partition, room, offset);
   if (event === undefined || event.timestampMs <= timestampMs) return event;

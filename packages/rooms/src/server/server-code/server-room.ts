@@ -436,11 +436,12 @@ export class TrustedRoom implements ServerRoom {
 
   async #change(
     topic: AnyTopic,
-    named: { readonly offset: number },
+    named: { readonly offset: number; readonly author?: unknown },
     content: Accepted,
   ): Promise<boolean> {
     const event = await this.#named(topic, named);
-    const mark = await this.#parts.owner.markFor({ ...event, content });
+    const eventAuthor = typeof named.author === 'string' ? named.author : undefined;
+    const mark = await this.#parts.owner.markFor({ ...event, eventAuthor, content });
     if (mark === undefined) return false;
     const { offset } = await this.#parts.owner.write({
       ...{ room: this.name, topic: topic.name, key: null, author: null },
