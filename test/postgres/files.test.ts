@@ -1,10 +1,14 @@
 /** Tests that rows which follow Postgres can refer to files. */
 import { postgres } from '@odradek/postgres';
 import { defineApp, isFileRef, mutation, topic, type FileRef } from '@odradek/rooms/strict';
+import { openRooms } from 'odradek/app';
 import { attach as attachBlob, readFile, uploads } from 'odradek/files';
+import { fileStorage } from 'odradek/storage';
 import { startTestBroker } from 'odradek/testing';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
+import { brokerWith, newPlace, odradek } from '../files/stores/servers.ts';
+import { startLink } from '../page/files/link.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres } from '../support/postgres-server.ts';
@@ -78,4 +82,48 @@ it('takes the rights of a file from a jsonb column, and judges the arguments of 
   expect(await callFrom(bob, 'f')).toMatchObject({ errorName: 'NotAllowed' });
   await change('update issues set secret = false');
   expect(await (await readFile(bob.room('team'), ofPage)).text()).toBe('page');
+});
+
+it("keeps a device's file while a restored log waits for a row that the app's backend has stored", async () => {
+  await using server = await startPostgres(await freePort());
+  const pool = poolOf(server.urlOf());
+  await using _pool = { [Symbol.asyncDispose]: () => pool.end() };
+  await pool.query('create table issues (id text primary key, secret boolean, photo jsonb)');
+  const db = postgres(pool);
+  await db.syncTable('issues', { topic: issues, room: "'team'" });
+  const app = defineApp({
+    topics: { issues },
+    authenticate: () => ({ id: 'ann' }),
+    rooms: { team: { read: () => true, attach: () => true } },
+  });
+  const at = await newPlace();
+  const lost = await brokerWith({ app, dataDir: at('data') });
+  const first = db.bridge(lost);
+  await first.caughtUp();
+  expect((await odradek(['backup', at('backup'), '-d', at('data')])).said).toMatch(/^exit 0/);
+  await using link = await startLink(Number(new URL(lost.url!).port));
+  const storage = fileStorage(at('device'));
+  await using rooms = await openRooms({ name: 'app', user: 'ann', url: link.url, storage });
+  const photo = await attachBlob(rooms.room('team'), new Blob(['only copy']));
+  await pool.query("insert into issues values ('a', false, $1)", [photo]);
+  await first.caughtUp();
+  await uploads(rooms).flush();
+  await first.stop();
+  await lost.stop();
+  await expect.poll(rooms.getSnapshot).not.toMatchObject({ connection: 'online' });
+
+  expect((await odradek(['restore', at('backup'), '-d', at('new')])).said).toMatch(/^exit 0/);
+  const restored = await brokerWith({ app, dataDir: at('new') });
+  link.serverPort = Number(new URL(restored.url!).port);
+  rooms.resume();
+  await expect.poll(rooms.getSnapshot).toMatchObject({ connection: 'online' });
+  await expect(rooms.signOut()).rejects.toMatchObject({ name: 'UnsentRecords', pending: 1 });
+
+  const second = db.bridge(restored);
+  await using _bridge = { [Symbol.asyncDispose]: () => second.stop() };
+  await second.caughtUp();
+  await uploads(rooms).flush();
+  expect(await rooms.signOut()).toEqual({ isErased: true });
+  const bytes = await (await restored.room('team').readFile(photo)).bytes();
+  expect(Buffer.from(bytes).toString()).toBe('only copy');
 });

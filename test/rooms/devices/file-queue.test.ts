@@ -1,5 +1,5 @@
 /** Tests the queue and the cache of files through their ports, in virtual time. */
-import { beforeEach, describe, expect, it } from 'vitest';
+import { beforeEach, describe, expect, it, vi } from 'vitest';
 import { MIB, TestServer, openDevice } from './virtual-files.ts';
 import { HttpFailure } from '../../../packages/rooms/src/client/files/failures.ts';
 import type { RoomFile } from '../../../packages/rooms/src/client/files/format.ts';
@@ -163,6 +163,10 @@ describe('an upload', () => {
         writeHead(all, { ...EMPTY_HEAD, resent: 1, ...fields }),
       );
     const EMPTY_HEAD = { writer: 'w', sequence: 0, pending: 0, refused: 0, bytes: 0, epoch: 1 };
+    const NO_CHANGE = {
+      ...({ type: 'writes', isFirst: false, writer: 'w' } as const),
+      ...{ sequence: 0, set: [], removed: [] },
+    };
     async function unverified(): Promise<number> {
       const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
       return counted.unverified;
@@ -202,12 +206,31 @@ describe('an upload', () => {
       await server.pass(10);
       expect(await hasResentWrites(ann.outbox)).toBe(true);
       server.expect(file);
+      // The message comes before the head is stored.
+      ann.files.hear(NO_CHANGE);
+      await server.pass(1);
       await setHead({});
       await server.pass(10);
       expect(server.statuses.get(file.key)).toBe('ready');
       ann.setOnline(false);
       expect(await unverified()).toBe(0);
     });
+
+    it.each([{ refused: 1 }, { resent: undefined }])(
+      'reads the outbox only after news that can end a doubt, with %j',
+      async (fields) => {
+        await uploaded(10);
+        await setHead(fields);
+        ann.reconnect();
+        await server.pass(10);
+        const transact = vi.spyOn(ann.outbox, 'transact');
+        await server.pass(120);
+        expect(transact).not.toHaveBeenCalled();
+        ann.files.hear(NO_CHANGE);
+        await server.pass(120);
+        expect(transact).toHaveBeenCalledTimes(fields.refused ? 2 : 0);
+      },
+    );
   });
 
   it('is repeated if the check of its kept write takes minutes', async () => {
@@ -265,6 +288,51 @@ describe.each(['a draft', 'an uploaded file'])(
     it.each([{ isUnused: false }, { isOutside: false }])('does not with %j', async (fields) => {
       await called(fields);
       await server.pass(70);
+      expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 0, refused: 0 });
+    });
+  },
+);
+
+describe.each(['has ended', 'still runs'])(
+  'a file whose record the log has lost, if its upload %s,',
+  (upload) => {
+    async function lost({ hasDatabase = true, isUnused = true } = {}): Promise<RoomFile> {
+      if (upload === 'still runs') server.onChunk = () => new Promise(() => {});
+      const file = await uploaded(10);
+      server.onChunk = () => {};
+      server.hasDatabase = hasDatabase;
+      server.statuses.delete(file.key);
+      if (isUnused) server.unused.add(file.key);
+      ann.reconnect();
+      await server.pass(700);
+      return file;
+    }
+
+    it('counts as unsent until the database delivers the row, and is then uploaded', async () => {
+      const file = await lost();
+      expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 1, refused: 0 });
+      server.expect(file);
+      await server.pass(310);
+      expect([server.statuses.get(file.key), ann.errors]).toEqual(['ready', []]);
+    });
+
+    it('can be discarded', async () => {
+      const file = await lost();
+      const [isDiscarded] = await Promise.all([ann.files.discard(file), server.pass(1)]);
+      expect([isDiscarded, ann.storage.bytes]).toEqual([true, 0]);
+    });
+
+    it('is given up after 30 days, with an error', async () => {
+      await lost();
+      ann.setOnline(false);
+      server.clock.advance(30 * 24 * 3_600_000);
+      ann.setOnline(true);
+      await server.pass(70);
+      expect([ann.errors, ann.storage.bytes]).toMatchObject([[{ errorName: 'FileEvicted' }], 0]);
+    });
+
+    it.each([{ hasDatabase: false }, { isUnused: false }])('is not unsent with %j', async (it) => {
+      await lost(it);
       expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 0, refused: 0 });
     });
   },

@@ -53,6 +53,8 @@ export class TestServer implements FileServer {
   readonly statuses = new Map<string, FileStatus>();
   /** The keys that no record has referred to, as far as the log knows. */
   readonly unused = new Set<string>();
+  /** Whether rows of the app follow a database. */
+  hasDatabase = false;
   readonly contents = new Map<string, Buffer>();
   readonly counts = { sent: 0, fetched: 0, asked: 0 };
   /** Whom it finds in each request, if not the device's user. */
@@ -68,10 +70,12 @@ export class TestServer implements FileServer {
     this.counts.asked += 1;
     await this.onStatus();
     const ticket = { text: String(this.counts.asked), validMs: 30 * 60_000, checkMs: 30_000 };
+    const isUnused = (key: string): boolean => !this.statuses.has(key) && this.unused.has(key);
     const answers = files.map(({ key, wantsTicket }) => ({
       status: this.statuses.get(key) ?? 'unknown',
       ticket: wantsTicket ? ticket : undefined,
-      isUnused: (!this.statuses.has(key) && this.unused.has(key)) || undefined,
+      isUnused: isUnused(key) || undefined,
+      mayReturn: (isUnused(key) && this.hasDatabase) || undefined,
     }));
     return { user: '', files: answers };
   };

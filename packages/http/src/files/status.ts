@@ -13,7 +13,7 @@ export async function serveStatus(call: Call, visit: FileVisit, tickets: Tickets
   const login = { user: user.id, token: call.token };
   const files = request.files.map(async (file, at) => {
     const status = statuses[at]!;
-    if (status === 'unknown' && visit.isUnused(file)) return { status, isUnused: true as const };
+    if (status === 'unknown') return { status, ...visit.useOf(file) };
     if (!file.wantsTicket || status !== 'ready') return { status };
     return { status, ticket: await tickets.issue(login, file, expiresAtMs) };
   });

@@ -99,7 +99,10 @@ export class Device {
         send(() =>
           requests.visit(async (it) => {
             signal.addEventListener('abort', () => it.end());
-            const files = (await it.status(request)).map((status) => ({ status }));
+            const files = (await it.status(request)).map((status, at) => ({
+              status,
+              ...(status === 'unknown' && it.useOf(request.files[at]!)),
+            }));
             return { user: this.user, files, rooms: it.roomTags() };
           }),
         ),

@@ -196,7 +196,7 @@ export class DeviceFiles implements FilesPart {
     const { watch, tell } = this.#context;
     if (this.#drafts.size > 0) this.#drafts.written(writtenIn(message));
     if (message.type === 'writes') this.#review.written(() => writtenIn(message));
-    if (message.type === 'status') this.#lossCheck.job.wake();
+    this.#lossCheck.hear(message);
     if (this.#connection !== 'online') return;
     if (message.type === 'erased') return this.#review.erased(message.tags, message.delayMs);
     this.#changes.hear(message);

@@ -37,7 +37,7 @@ export function evictionError(
   event: EntryEvent | undefined,
 ): RoomError | undefined {
   if (event === 'file.unwanted' && removed.state !== 'cached')
-    return fileError(removed, 'FileEvicted', 'it was never uploaded, and was unused for 30 days');
+    return fileError(removed, 'FileEvicted', 'the server lacks it, and it was unused for 30 days');
   if (event === 'space.needed' && removed.state === 'orphaned')
     return fileError(
       removed,

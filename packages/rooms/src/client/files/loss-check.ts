@@ -6,6 +6,7 @@ import { AbortSource } from '@odradek/client/abort-source';
 import type { AbortSignalLike } from '@odradek/ports';
 import { messageOf } from '@odradek/ports/errors';
 import { RoomError } from '../errors.ts';
+import type { ToFront } from '../link.ts';
 import { countRooms, readHead, writeHead } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { FilesContext } from './context.ts';
@@ -15,7 +16,7 @@ import type { Review } from './review.ts';
 
 /** How long a sign-out waits to learn whether a restore has lost files. */
 const VERIFY_MS = 5_000;
-/** While resent writes wait for their answers, the head is read at this interval. */
+/** A message of the session can overtake the change of the head that it tells of. So the head is read again after this time. */
 const LOOK_MS = 5_000;
 
 export class LossCheck {
@@ -23,14 +24,23 @@ export class LossCheck {
   readonly job: Job;
   readonly #context: FilesContext;
   readonly #review: Review;
+  /** What the last look at the head has found, or that a message has come since. */
+  #finding: 'settled' | 'doubted' | 'outdated' = 'settled';
 
   constructor(context: FilesContext, review: Review) {
     this.#context = context;
     this.#review = review;
     this.job = new Job(context, {
-      step: async (signal) => ((await this.#settle(signal)) ? undefined : LOOK_MS),
+      step: (signal) => this.#look(signal),
       onFailure: context.onFailure,
     });
+  }
+
+  /** Writes cost nothing here unless a doubt waits for their answers. */
+  hear({ type }: ToFront): void {
+    if (type !== 'status' && (type !== 'writes' || this.#finding === 'settled')) return;
+    this.#finding = 'outdated';
+    this.job.wake();
   }
 
   /** As in `FilesPart`. */
@@ -58,6 +68,14 @@ export class LossCheck {
     if (!(await hasResentWrites(outbox))) return 0;
     await catalog.reload();
     return countRooms(this.#review.unconfirmedOwn());
+  }
+
+  async #look(signal: AbortSignalLike): Promise<number | undefined> {
+    const hasNews = this.#finding === 'outdated';
+    this.#finding = 'doubted';
+    if (!(await this.#settle(signal))) return hasNews ? LOOK_MS : undefined;
+    if (this.#finding === 'doubted') this.#finding = 'settled';
+    return undefined;
   }
 
   /** Resolves with whether no doubt is left. */

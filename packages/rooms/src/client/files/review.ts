@@ -14,7 +14,7 @@ import { isUnsent, type Entry } from './format.ts';
 import { Job, pause } from './job.ts';
 import { idsInDatabaseCalls, idsInWrites } from './mentions.ts';
 import type { Space } from './space.ts';
-import { askStatus, type StatusWatch } from './status-watch.ts';
+import { askStatus, type Answer, type StatusWatch } from './status-watch.ts';
 
 /** A server announces erasures, but not that the user has lost a right in a room that the device has not joined. */
 const INTERVAL_MS = 10 * 60_000;
@@ -206,9 +206,7 @@ export class Review {
     const { catalog } = this.#context;
     const answers = await askStatus(this.#context, entries, signal);
     const ownUnknown: Entry[] = [];
-    const awaited = await this.#awaitedAmong(
-      entries.filter(({ state }, at) => state === 'cached' && answers[at]!.isUnused),
-    );
+    const awaited = await this.#awaitedAmong(entries, answers, ({ state }) => state === 'cached');
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       throwIfAborted(signal);
@@ -230,11 +228,24 @@ export class Review {
     await this.#removeUnused(unused, signal);
   }
 
-  /** Takes files that no record has referred to yet, and finds those whose rows a database may still deliver. */
-  async #awaitedAmong(unused: readonly Entry[]): Promise<Set<Entry>> {
-    if (unused.length === 0) return new Set();
+  /**
+   * Finds the files of which the room has no trace, but whose rows a database may still deliver. The device has either
+   * sent the reference in a call, or has known a record that the log has lost.
+   */
+  async #awaitedAmong(
+    entries: readonly Entry[],
+    answers: readonly Answer[],
+    isCandidate: (entry: Entry) => boolean,
+  ): Promise<Set<Entry>> {
+    const isUnused = (entry: Entry, at: number): boolean =>
+      !!answers[at]!.isUnused && isCandidate(entry);
+    if (!entries.some(isUnused)) return new Set();
     const ids = await idsInDatabaseCalls(this.#context.outbox);
-    return new Set(unused.filter(({ ref }) => ids.has(ref.id)));
+    const mayReturn = (entry: Entry, at: number): boolean =>
+      !!answers[at]!.mayReturn && hadRecord(entry) && !this.#hasWaitedLong(entry);
+    return new Set(
+      entries.filter((it, at) => isUnused(it, at) && (ids.has(it.ref.id) || mayReturn(it, at))),
+    );
   }
 
   /** These files stay in case their records return. Meanwhile, only those of pending and refused writes are shown. */
@@ -257,8 +268,12 @@ export class Review {
       if (ids.has(entry.ref.id)) catalog.setWithheld(entry, false).catch(report);
   }
 
-  #hasExpired({ state, usedAtMs }: Entry): boolean {
-    return state === 'cached' || this.#context.clock.wallTimeMs() - usedAtMs >= DRAFT_MS;
+  #hasExpired(entry: Entry): boolean {
+    return entry.state === 'cached' || this.#hasWaitedLong(entry);
+  }
+
+  #hasWaitedLong({ state, usedAtMs }: Entry): boolean {
+    return state !== 'cached' && this.#context.clock.wallTimeMs() - usedAtMs >= DRAFT_MS;
   }
 
   /** Whether no write that a restore has lost can still bring the file's record back. If one can, a review is planned. */
@@ -281,12 +296,12 @@ export class Review {
     const answers = await askStatus(this.#context, entries, signal);
     const wasWritten = (entry: Entry): boolean =>
       hadRecord(entry) || !!everWritten?.has(entry.ref.id);
-    const awaited = await this.#awaitedAmong(
-      entries.filter((entry, at) => answers[at]!.isUnused && wasWritten(entry)),
-    );
+    const awaited = await this.#awaitedAmong(entries, answers, wasWritten);
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
+      else if (awaited.has(entry) && entry.state === 'cached')
+        await catalog.send(entry, 'record.awaited');
       else if (written.has(entry.ref.id) || awaited.has(entry))
         await catalog.setWithheld(entry, false);
       else if (mayReturn && everWritten!.has(entry.ref.id)) await catalog.setWithheld(entry, true);

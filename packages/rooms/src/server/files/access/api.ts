@@ -26,8 +26,8 @@ export interface ReadyFile {
 export interface FileVisit {
   readonly identity: Identity;
   status(request: StatusRequest): Promise<readonly FileStatus[]>;
-  /** As in `StatusReply`, for an element of the request that `status` has answered. */
-  isUnused(place: FilePlace): boolean;
+  /** What the owner of an unknown file is also told. It takes an element of the request that `status` has answered. */
+  useOf(place: FilePlace): Pick<StatusReply['files'][number], 'isUnused' | 'mayReturn'>;
   /** For the rooms in which `status` has found a file that the user may have, and for the user's drafts in other rooms. */
   roomTags(): StatusReply['rooms'];
   /** Like `append`, it first ends an earlier request for the same upload, whose connection may be dead. */

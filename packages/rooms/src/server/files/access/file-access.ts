@@ -15,7 +15,7 @@ import type { FileVisit, RoomFiles } from './api.ts';
 import { openFile } from './downloads.ts';
 import { reported } from './failures.ts';
 import type { AccessParts, Traffic } from './parts.ts';
-import { roomTagsOf, statusesOf } from './statuses.ts';
+import { roomTagsOf, statusesOf, useOf } from './statuses.ts';
 import { append, uploadOf } from './uploads.ts';
 import { Visitor } from './visitor.ts';
 
@@ -69,7 +69,7 @@ export class FileAccess implements RoomFiles {
     return {
       identity: visitor.identity,
       status: (request) => statusesOf(visitor, request).catch(fail),
-      isUnused: (place) => visitor.drafts.has(place),
+      useOf: (place) => useOf(visitor, place),
       roomTags: () => roomTagsOf(visitor),
       uploadOf: (place) => uploadOf(visitor, place).catch(fail),
       append: (place, offset, body) => append(visitor, place, offset, body).catch(fail),

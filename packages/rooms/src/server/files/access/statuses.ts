@@ -10,7 +10,7 @@ import {
 import type { FileRef } from '../../../files/reference.ts';
 import { availabilityOf } from '../availability.ts';
 import { FileError } from '../contents/errors.ts';
-import type { FilePlace } from './api.ts';
+import type { FilePlace, FileVisit } from './api.ts';
 import { isOwn, ownFile, visibleFile } from './lookups.ts';
 import { textOf } from './parts.ts';
 import type { Visitor } from './visitor.ts';
@@ -70,6 +70,14 @@ export function roomTagsOf({ roomsWithFiles, drafts, parts }: Visitor): StatusRe
     if (!roomsWithFiles.has(room))
       tags.push({ room, tag: parts.notices.tagOf(room, idInFileKey(key)) });
   return tags.length > 0 ? tags : undefined;
+}
+
+export function useOf(
+  { drafts, parts }: Visitor,
+  place: FilePlace,
+): ReturnType<FileVisit['useOf']> {
+  if (!drafts.has(place)) return {};
+  return { isUnused: true, mayReturn: parts.services.followedRows.mayExist || undefined };
 }
 
 async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
