@@ -49,6 +49,7 @@ const done = { turns: 0, failures: [] };
 
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.on(signal, () => {
+    if (running.size > 0) print(`not finished: ${[...running.keys()].join(', ')}`);
     endTurns();
     process.exit(130);
   });
