@@ -62,6 +62,48 @@ it('a tab with a slow storage lists no files of another app', async () => {
   expect(await stranger.evaluate('app.files.uploads(app.opened).getSnapshot()')).toEqual([]);
 });
 
+it('a sign-out counts the files in doubt although the code for files starts during the count', async () => {
+  await using context = await patientContext(browser);
+  onTestFinished(() => site.setOnline(true));
+  const first = await site.visit(context, 'files');
+  await call(first, 'open', 'ann', 'late-files');
+  await expect.poll(() => call(first, 'status')).toMatchObject({ connection: 'online' });
+  await first.close();
+  site.setOnline(false);
+  const tab = await site.visit(context, 'files');
+  await tab.evaluate(`app.open('ann', 'late-files', { onError() {} })`);
+  await expect.poll(() => call(tab, 'status')).toMatchObject({ connection: 'offline' });
+  // A restore has lost a write with a cached file, and a page without the code for files has resent that write.
+  await tab.evaluate(`(async () => {
+    const change = (name, work) => new Promise((resolve) => {
+      const opening = indexedDB.open(name, 1);
+      opening.onupgradeneeded = () => opening.result.createObjectStore('tables');
+      opening.onsuccess = () => {
+        const transaction = opening.result.transaction('tables', 'readwrite');
+        work(transaction.objectStore('tables'));
+        transaction.oncomplete = () => resolve(opening.result.close());
+      };
+    });
+    await change('odradek.rooms/chat', (tables) => {
+      tables.get(['head', 0]).onsuccess = ({ target: { result } }) =>
+        tables.put({ ...result, resent: 1 }, ['head', 0]);
+    });
+    const entry = { state: 'cached', room: 'late-files', path: 'late-files/1', ref: { id: '1' } };
+    await change('odradek.files/chat', (tables) => tables.put(entry, ['cached', entry.path]));
+  })()`);
+  await tab.evaluate(`{
+    const { transaction } = IDBDatabase.prototype;
+    IDBDatabase.prototype.transaction = function (...given) {
+      if (this.name === 'odradek.rooms/chat') {
+        IDBDatabase.prototype.transaction = transaction;
+        app.files.uploads(app.opened).subscribe(() => {});
+      }
+      return transaction.apply(this, given);
+    };
+  }`);
+  expect(await call(tab, 'signOut')).toEqual({ name: 'UnsentRecords', count: 1 });
+});
+
 it('a tab with a token sends the writes of a leader without one, and another server gets none', async () => {
   await using context = await patientContext(browser);
   await using staging = await startRoomsSite({});

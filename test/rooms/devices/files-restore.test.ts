@@ -1,7 +1,7 @@
 import { openRooms } from 'odradek/app';
 import { attach, uploads, type FileRef } from 'odradek/files';
-import { fileStorage } from 'odradek/storage';
-import { expect, it } from 'vitest';
+import { defineStorage, fileStorage } from 'odradek/storage';
+import { expect, it, onTestFinished } from 'vitest';
 import { openClients } from '../../../packages/web/src/files/open-clients.ts';
 import { brokerWith, newPlace, odradek } from '../../files/stores/servers.ts';
 import { startLink } from '../../page/files/link.ts';
@@ -77,4 +77,51 @@ it('lets no sign-out delete a lost file after another client has resent its writ
   expect(await last.signOut()).toEqual({ isErased: true });
   const bytes = await (await restored.room(ROOM).readFile(photo)).bytes();
   expect(Buffer.from(bytes).toString()).toBe('only copy');
+});
+
+it('lets no sign-out delete a lost file because the code for files starts during the count', async () => {
+  const at = await newPlace();
+  const lost = await brokerWith({ dataDir: at('data') });
+  await using link = await startLink(Number(new URL(lost.url!).port));
+  const folder = fileStorage(at('device'));
+  let onTransaction: (() => void) | undefined;
+  const storage = defineStorage({
+    erase: (name) => folder.erase(name),
+    async open(name) {
+      const opened = await folder.open(name);
+      return {
+        close: () => opened.close(),
+        transact(mode, work) {
+          onTransaction?.();
+          return opened.transact(mode, work);
+        },
+      };
+    },
+  });
+  const open = () => openRooms({ name: 'app', user: 'ann', url: link.url, storage });
+  expect((await odradek(['backup', at('backup'), '-d', at('data')])).said).toMatch(/^exit 0/);
+  const first = await open();
+  const photo = await attach(first.room(ROOM), new Blob(['only copy']));
+  await first.room(ROOM).publish('photos', { key: 'a', value: { photo } });
+  await uploads(first).flush();
+  await first.close();
+  await lost.stop();
+  expect((await odradek(['restore', at('backup'), '-d', at('new')])).said).toMatch(/^exit 0/);
+  const restored = await brokerWith({ dataDir: at('new') });
+  link.serverPort = Number(new URL(restored.url!).port);
+
+  const { onOpen } = openClients;
+  delete openClients.onOpen;
+  onTestFinished(() => void (openClients.onOpen = onOpen!));
+  await using resending = await open();
+  await expect.poll(() => restored.room(ROOM).read('photos')).toHaveLength(1);
+  await resending.flush();
+  await restored.stop();
+  await expect.poll(resending.getSnapshot).toMatchObject({ connection: 'offline' });
+  onTransaction = () => {
+    onTransaction = undefined;
+    uploads(resending).subscribe(() => {});
+  };
+  await expect(resending.signOut()).rejects.toMatchObject({ pending: 0, unverified: 1 });
+  expect(onTransaction).toBeUndefined();
 });

@@ -24,9 +24,10 @@ async function start(isOtherNew = false) {
   const { process, cluster } = startClient(world.environment, 'tab', 'tab');
   const refused: RefusedWrite[] = [];
   /** `moved` is a query that has begun to lead to the second app. */
-  const network = { isUp: true, moved: '=other' };
+  const network = { isUp: true, moved: '=other', dialsLeft: Infinity };
   const dialAt = async (address: string) => {
     if (!network.isUp || address.includes('=silent')) throw new Error('no answer');
+    if (network.dialsLeft-- <= 0) throw new Error('no answer');
     const { machine } = (address.includes(network.moved) ? other : world).servers[0]!;
     const connection = await world.network.dialFrom(process)({ host: machine, port: ROOMS_PORT });
     if (page.hiddenFields.length > 0) hideFields(connection, page.hiddenFields);
@@ -405,6 +406,21 @@ describe('the write of a first visit without a server', () => {
     await visit(queryWith({ aud: 'blog' }));
     expect(await outcome()).toEqual({ sent: [], refused: [own] });
   });
+});
+
+it('sends no write of a storage with a user but no app to another app that answers only once', async () => {
+  const { page, network, visit, open, writeOffline, outcome } = await start();
+  const own = queryWith({});
+  page.hiddenFields = ['app'];
+  await visit(own);
+  page.hiddenFields = [];
+  await writeOffline(own);
+  network.dialsLeft = 1;
+  const tab = await open(queryWith({ aud: 'blog' }, 'other'));
+  expect(tab.reason).toBeUndefined();
+  network.dialsLeft = Infinity;
+  await tab.lead();
+  expect(await outcome()).toEqual({ sent: [], refused: [own] });
 });
 
 it('leaves its storage to a new app whose token differs only in the user', async () => {
