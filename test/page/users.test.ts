@@ -88,6 +88,15 @@ const code = `
     },
     deleteDatabases: async () =>
       Promise.all((await indexedDB.databases()).map(({ name }) => request(indexedDB.deleteDatabase(name)))),
+    /** Deletes the register between the next read of it and the change that follows. */
+    deleteRegisterSoon() {
+      const { get } = IDBObjectStore.prototype;
+      IDBObjectStore.prototype.get = function (key) {
+        IDBObjectStore.prototype.get = get;
+        indexedDB.deleteDatabase('odradek.users');
+        return get.call(this, key);
+      };
+    },
     /** The page ends as soon as the bus reports the sign-out. */
     signOutAndHang() {
       bus.subscribe(() => { if (bus.getSnapshot().closed) alert('signed out'); });
@@ -136,6 +145,7 @@ interface Tab {
   storeSnapshot(): Promise<void>;
   stored(name: string): Promise<readonly string[]>;
   deleteDatabases(): Promise<unknown>;
+  deleteRegisterSoon(): void;
   signOutAndHang(): void;
   ignoreFreezing(): void;
 }
@@ -400,6 +410,21 @@ describe('a bus with the option `user`', () => {
       expect(await tab.topics()).toEqual(topics);
       await tab.close();
     }
+  });
+
+  it('keeps users apart if the application deletes its databases while the next user opens the bus', async () => {
+    const alice = await tabOf(undefined, { user: 'alice', storage: 'opfs' });
+    await alice.send('diary', 'private');
+    await alice.publish(name, 'alice offline');
+    await alice.page.close();
+    const bob = await newTab();
+    await bob.setToken(await tokenOf('bob'));
+    await bob.deleteRegisterSoon();
+    await bob.open({ name, upstream, user: 'bob', storage: 'opfs' });
+    await bob.flush();
+    expect([await bob.topics(), await onServer()]).toEqual([[], []]);
+    const back = await tabOf(undefined, { user: 'alice', storage: 'opfs' });
+    expect(await back.status()).toMatchObject({ outbox: { pending: 1 } });
   });
 });
 

@@ -22,7 +22,7 @@ type Store<Mode extends IDBTransactionMode> = IDBPObjectStore<
   Mode
 >;
 
-/** Resolves when a change is on the disk. `decide` may be called twice, so it must have no side effects. */
+/** Resolves when a change is on the disk. `decide` may be called several times, so it must have no side effects. */
 export async function decideOn<Result>(
   name: string,
   decide: (register: Register) => Decision<Result>,
@@ -32,12 +32,15 @@ export async function decideOn<Result>(
   const first = stored ?? firstRegister(name, await markedStores(name));
   const unwritten = decide(first);
   if (unwritten[0] === first) return unwritten;
-  return transact('readwrite', async (store) => {
+  const written = await transact('readwrite', async (store) => {
     const current: Register | undefined = await store.get(name);
-    const decision = decide(current ?? (stored ? firstRegister(name) : first));
+    // The register was deleted after the read, so the marks have to tell whose the stores are.
+    if (stored && !current) return undefined;
+    const decision = decide(current ?? first);
     await store.put(decision[0], name);
     return decision;
   });
+  return written ?? decideOn(name, decide);
 }
 
 /** The register of one bus, as one tab uses it. */
