@@ -305,6 +305,31 @@ describe('with a JSON Web Token in the url, and without the option `user`', () =
     expect(await site.stored('no-user')).toBe('');
   });
 
+  it('another user is kept out of a storage that its user has not opened yet', async () => {
+    await using context = await patientContext(browser);
+    site.setOnline(false);
+    const first = await openAs(context, 'ann', 'unopened');
+    await call(first, 'publish', 'of ann');
+    await first.close();
+    const keptOut = await openAs(context, 'bob', 'unopened');
+    site.setOnline(true);
+    await keptOut.evaluate('app.opened.resume()');
+    await expect.poll(() => call(keptOut, 'status')).toMatchObject({ closed: 'otherUser' });
+    await keptOut.close();
+
+    site.setOnline(false);
+    const ann = await openAs(context, 'ann', 'unopened');
+    await call(ann, 'publish', 'secret');
+    await ann.close();
+    const offline = await openAs(context, 'bob', 'unopened');
+    expect(await call(offline, 'status')).toMatchObject({ pending: 0, isDurable: true });
+    await offline.close();
+    site.setOnline(true);
+    const bob = await openAs(context, 'bob', 'unopened');
+    await expect.poll(() => call(bob, 'status')).toMatchObject({ connection: 'online' });
+    expect(await call(bob, 'status')).toMatchObject({ pending: 0, refused: 0 });
+  });
+
   it('another user does not get the writes of a first visit because the storage has hung', async () => {
     await using context = await patientContext(browser);
     site.setOnline(false);

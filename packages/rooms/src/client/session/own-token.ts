@@ -7,6 +7,7 @@ import {
   SUBJECT,
   changedClaims,
   claimsOf,
+  hasOtherSubject,
   hasOtherToken,
   hasToken,
 } from './url-parameters.ts';
@@ -61,8 +62,13 @@ export async function whyNotForClaims(
 ): Promise<string | undefined> {
   if (!claimsOf(claim.address)) return undefined;
   const [app, head] = await readBoth(storage);
+  if (app.id) return undefined;
+  // The register gets a user before the storage does, and would hand this client's writes to that user.
+  const isRegistered = claim.user !== undefined && !claim.knowsUsers;
+  if (isRegistered && !app.claims && !head?.user && hasOtherSubject(claim.address, claim.user))
+    return (await isOfUser(claim, claim.user)) ? undefined : OTHER_SUBJECT;
   const changed = changedClaims(app, claim.address);
-  if (app.id || changed.length === 0) return undefined;
+  if (changed.length === 0) return undefined;
   const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
   const hasWrites = mayGetWrites || head?.pending || head?.refused;
   if (head?.user) {
@@ -71,8 +77,6 @@ export async function whyNotForClaims(
     if (!(await isOfUser(claim, head.user.id, login))) return OTHER_TOKEN;
     if (!(await login)?.app) return undefined;
   } else if (changed.includes(SUBJECT)) {
-    // The register gets a user before the storage does, and would hand this client's writes to that user.
-    const isRegistered = claim.user !== undefined && !claim.knowsUsers;
     if ((hasWrites || isRegistered) && !(await isOfUser(claim, claim.user))) return OTHER_SUBJECT;
   } else if (hasWrites && !(await askForApp(claim))) return OTHER_TOKEN;
   if (!hasWrites) return undefined;

@@ -87,6 +87,12 @@ export function claimsOf(address: string): string[] | undefined {
   return claims.length > 0 ? claims : undefined;
 }
 
+export const hasOtherSubject = (address: string, user: string): boolean =>
+  partsOf(address)
+    .filter(isToken)
+    .flatMap(payloadOf)
+    .some(([name, value]) => name === 'sub' && value !== user);
+
 /** The names of the claims by which the address's token is no renewal of the stored app's, without those that are known to vary. */
 export function changedClaims({ claims, varying }: StoredApp, address: string): string[] {
   const present = claimsOf(address);
