@@ -106,6 +106,32 @@ describe('after a restore', () => {
     },
   );
 
+  it.each(['lasts', 'has ended'])(
+    'the loss of writes that an earlier denial has deleted is reported once, if the denial %s',
+    async (denial) => {
+      const { world, rules, open, accepted, events } = await start();
+      const { page, front, room, refused, kept, comeBack } = await open('ann');
+      await accepted(front.room('team/2').publish(messages, { value: 'intact' }));
+      const restore = await backUp(world);
+      for (const value of ['lost', 'lost too']) await accepted(room.publish(messages, { value }));
+      for (const denied of [name, 'team/2']) rules.banned.add(`ann ${denied}`);
+      async function reconnect(): Promise<void> {
+        page.setOffline(true);
+        await comeBack();
+      }
+      await reconnect();
+      await reconnect();
+      expect([await kept(), page.errors]).toEqual([0, []]);
+      page.setOffline(true);
+      await restore();
+      if (denial === 'has ended') rules.banned.clear();
+      await comeBack();
+      await reconnect();
+      expect(page.errors).toMatchObject([{ errorName: 'RecordsLost', room: name }]);
+      expect([await events(), refused]).toEqual([[], []]);
+    },
+  );
+
   it('rooms without a pending write recover too, also from a second restore', async () => {
     const { world, open, accepted, events } = await start();
     const { page, front, comeBack } = await open('ann');

@@ -10,7 +10,7 @@ import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
 import { readWrite, withHeld } from '../storage/held-writes.ts';
-import { KeptWrites } from '../storage/kept-writes.ts';
+import { KeptWrites, isVoided } from '../storage/kept-writes.ts';
 import type { Review } from '../storage/kept-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { Chore } from './chore.ts';
@@ -167,7 +167,7 @@ export class Outbox {
   async review(lane: KeptLane, review: Review): Promise<void> {
     const { edited, position, voidUpToMs = -1 } = review;
     const [key, gone] = [laneKeyOf(lane), new Set(review.gone)];
-    const hasNews = gone.size + edited.length > 0 || voidUpToMs >= lane.oldest[2];
+    const hasNews = gone.size + edited.length > 0 || isVoided(lane, voidUpToMs);
     if (!hasNews && position?.offset === lane.reviewed?.offset) return;
     const isGone = (offset: number, acceptedMs: number): boolean =>
       gone.has(offset) || acceptedMs <= voidUpToMs;

@@ -9,6 +9,7 @@ import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { Unverified } from '../link.ts';
 import { countRooms, laneKeyOf, type KeptLane } from '../storage/format.ts';
+import { isVoided } from '../storage/kept-writes.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
@@ -359,7 +360,7 @@ export class Recovery {
     // What a denied room has lost is only reported.
     if (voidUpToMs === DENIED_MS && lostCalls?.size)
       await this.#revise(round, lane, { ...first, isRecreated: true });
-    else if (first.lost > 0 || voidUpToMs >= lane.oldest[2]) await this.#revise(round, lane, first);
+    else if (first.lost > 0 || isVoided(lane, voidUpToMs)) await this.#revise(round, lane, first);
     if (lostCalls) await this.#context.outbox.reviveCalls(laneKeyOf(lane), lostCalls, restartedMs);
     return false;
   }
@@ -398,6 +399,11 @@ export class Recovery {
     }
     const left = receipts.slice(lostCount).filter((receipt) => receipt[2] > voidUpToMs);
     const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
+    if (voidUpToMs === DENIED_MS && lostCount === 0)
+      return outbox.revise({
+        ...{ removed, lost: [], left: [lane.newest] },
+        lane: { ...lane, dropped: lane.newest },
+      });
     await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
     outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);

@@ -3,7 +3,7 @@
  * methods read before they change, and return a function for when the transaction has succeeded.
  */
 import type { RoomRecord } from '../../records/room-record.ts';
-import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
+import { DENIED_MS, type FromServer, type MessageOf, type Receipt } from '../../wire/messages.ts';
 import { encodeContent } from '../../wire/records.ts';
 import { KEPT, KEPT_HEAD, KEPT_LANES, laneKeyOf } from './format.ts';
 import type { KeptHead, KeptLane, KeptWrite } from './format.ts';
@@ -25,6 +25,13 @@ type LaneChanges = Map<string, KeptLane | undefined>;
 const bytesOf = ({ body }: Pick<KeptWrite, 'body'>): number => WRITE_BYTES + body!.length;
 const headOf = async (transaction: StorageTransaction): Promise<KeptHead> =>
   ((await transaction.get(KEPT_HEAD, 0)) as KeptHead | undefined) ?? EMPTY;
+
+/**
+ * Whether the server's `voidUpToMs` takes anything from the lane. A denial takes its writes, but leaves the newest
+ * receipt, so that a later loss is reported.
+ */
+export const isVoided = ({ oldest, newest, dropped }: KeptLane, voidUpToMs: number): boolean =>
+  voidUpToMs === DENIED_MS ? dropped?.[0] !== newest[0] : voidUpToMs >= oldest[2];
 
 export class KeptWrites {
   /** By `laneKeyOf`. */
@@ -109,7 +116,7 @@ export class KeptWrites {
   async review(
     transaction: StorageTransaction,
     key: string,
-    { edited, position: reviewed }: Review,
+    { edited, position: reviewed, voidUpToMs }: Review,
     isGone: ((offset: number, acceptedMs: number) => boolean) | undefined,
   ): Promise<() => void> {
     if (!this.lanes.has(key)) return () => {};
@@ -117,6 +124,8 @@ export class KeptWrites {
     if (isGone === undefined) return this.#change(transaction, new Map([[key, lane]]));
     const stays = ([, offset, acceptedMs]: Receipt): boolean => !isGone(offset, acceptedMs);
     const kept = await this.list(transaction, lane);
+    if (voidUpToMs === DENIED_MS)
+      return this.remove(transaction, { ...lane, dropped: lane.newest }, kept, [lane.newest]);
     const left = kept.map(({ receipt }) => receipt);
     if (lane.dropped) left.push(lane.dropped);
     const bodies = new Map(edited.map((event) => [event.offset, encodeContent(event)]));
