@@ -51,6 +51,36 @@ describe('the shared id of a resent event', () => {
     expect(handled.at(-1)).toBe(`removed ${id}`);
   });
 
+  it('lets a pending edit find its event after a second restore', async () => {
+    const { world, ann, bob, restore, events, leave } = await startWithQuestion();
+    await restore();
+    await ann.comeBack();
+    await bob.comeBack();
+    leave();
+    await world.result(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));
+    await restore();
+    await ann.comeBack();
+    await bob.comeBack();
+    expect([await events(), bob.refusals]).toMatchObject([[{ value: 'Who flies?' }], []]);
+  });
+
+  it('is named by an erasure, which can then be repeated after a second restore', async () => {
+    const { world, server, ann, id, accepted, restore, events, leave, logged } =
+      await startWithQuestion();
+    await restore();
+    await ann.comeBack();
+    await accepted(ann.room.edit(chat, ann.messages()[0]!, 'Who flies?'));
+    leave();
+    const [event] = await events();
+    const { first } = await world.result(server().room(TRIP).erase(chat, event!));
+    expect(`${first?.offset}@${first?.timestampMs}`).toBe(id);
+    expect(logged()).toContain('name its first offset and time');
+    await restore();
+    await world.result(server().room(TRIP).erase(chat, first!));
+    await ann.comeBack();
+    expect([await events(), ann.refusals]).toEqual([[], ['Superseded', 'EventMissing']]);
+  });
+
   it('does not keep the message from being published again', async () => {
     const { world, server, ann, bob, id, accepted, restore } = await startWithQuestion();
     await restore();

@@ -3,10 +3,11 @@ import { sharedIdOf } from '@odradek/rooms';
 import { defineApp } from '@odradek/rooms/app';
 import type { RefusedWrite, RoomWrite } from '@odradek/rooms/client';
 import { mutation, pendingWrites, table, topic } from '@odradek/rooms/strict';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import type { RoomsWorld } from './rooms-world.ts';
 
 function releaseOf(version: number) {
   const versions = version > 1 && { version, migrate: { 2: {} } };
@@ -34,6 +35,17 @@ function releaseOf(version: number) {
 }
 
 const [old, newer] = [releaseOf(1), releaseOf(2)];
+
+async function openChat(world: RoomsWorld, user: string) {
+  const page = new ClientPage(world, user);
+  const room = page.front().room(ROOM);
+  const refused: RefusedWrite[] = [];
+  room.onRefused((write) => refused.push(write));
+  const shown = watched(room.timeline(newer.chat));
+  await page.lead();
+  await world.wait(5000);
+  return { page, room, refused, shown };
+}
 
 it('a lost write of a later version is refused, and holds up no other', async () => {
   const { world, run, restart } = await startAttachments(newer.app);
@@ -119,6 +131,50 @@ it('`resend` gives a lost event its id back, so that edits and replies find it',
   expect(await events()).toEqual(expected);
 });
 
+describe.each(['ann', 'bob'] as const)(
+  "%s's change of Ann's event, made after its `resend`,",
+  (who) => {
+    it.each([
+      { kind: 'edit', backup: 'empty' },
+      { kind: 'remove', backup: 'empty' },
+      { kind: 'edit', backup: 'with the original' },
+      { kind: 'remove', backup: 'with the original' },
+    ] as const)('outlasts a second restore: %j', async ({ kind, backup }) => {
+      const { world, run, restart } = await startAttachments(newer.app);
+      const empty = await backUp(world);
+      const pages = { ann: await openChat(world, 'ann'), bob: await openChat(world, 'bob') };
+      const { ann, bob } = pages;
+      await run(ann.room.publish(newer.chat, { value: { text: 'old' } }));
+      await world.wait(500);
+      const backups = { empty, 'with the original': await backUp(world) };
+      async function goBack(restore: () => Promise<void>, app: typeof old.app): Promise<void> {
+        for (const { page } of [ann, bob]) page.setOffline(true);
+        await restore();
+        await restart(app);
+        for (const { page } of [ann, bob]) page.setOffline(false);
+        await world.wait(70_000);
+        await restart(newer.app);
+        for (const { refused } of [ann, bob])
+          for (const write of refused.splice(0)) await run((await run(write.resend())).settled());
+        await world.wait(40_000);
+      }
+      await goBack(empty, old.app);
+      // Her page would forget the event if it heard of its removal.
+      pages[who === 'ann' ? 'bob' : 'ann'].page.setOffline(true);
+      const { room, shown } = pages[who];
+      const event = shown().messages[0]!;
+      const isEdit = kind === 'edit';
+      await run(
+        isEdit ? room.edit(newer.chat, event, { text: 'new' }) : room.remove(newer.chat, event),
+      );
+      await world.wait(1000);
+      await goBack(backups[backup], backup === 'empty' ? old.app : newer.app);
+      const stored = await run(world.servers[0]!.server!.room(ROOM).read(newer.chat));
+      expect(stored.map(({ value }) => value)).toEqual(isEdit ? [{ text: 'new' }] : []);
+    });
+  },
+);
+
 it('`resend` makes a new event of a lost one that was erased', async () => {
   const { world, run, refused, question, state, events } = await startWithRefusedQuestion();
   await run(world.servers[0]!.server!.room(ROOM).erase(newer.chat, question));
@@ -129,16 +185,7 @@ it('`resend` makes a new event of a lost one that was erased', async () => {
 it('a removal that has returned before its event applies after `resend`, and after a further restore', async () => {
   const { world, run, restart } = await startAttachments(newer.app);
   const restore = await backUp(world);
-  async function open(user: string) {
-    const page = new ClientPage(world, user);
-    const room = page.front().room(ROOM);
-    const refused: RefusedWrite[] = [];
-    room.onRefused((write) => refused.push(write));
-    const shown = watched(room.timeline(newer.chat));
-    await page.lead();
-    await world.wait(5000);
-    return { page, room, refused, shown };
-  }
+  const open = (user: string) => openChat(world, user);
   const ann = await open('ann');
   const bob = await open('bob');
   await run(ann.room.publish(newer.chat, { value: {} }));

@@ -8,8 +8,10 @@ import { VERSION_HEADER, lifted, versionOf, withVersion } from '@odradek/client/
 import { utf8Encode } from '@odradek/protocol/utf8';
 import {
   EDITED_HEADER,
+  ID_HEADER,
   REPLACES_HEADER,
   editOf,
+  headerText,
   sharedIdOf,
   withoutReceived,
 } from '../../records/changes.ts';
@@ -75,7 +77,8 @@ export interface Predictor {
 
 export type Encoded = Pick<NewWrite, 'key' | 'body' | 'removed' | 'defaults'>;
 
-export type Changed = Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'>;
+export type Changed = Pick<RoomMessage<unknown>, 'id' | 'offset' | 'timestampMs'> &
+  Partial<Pick<RoomMessage<unknown>, 'headers'>>;
 
 /** A server closes the connection at a larger message, and would do so at each attempt. */
 const REMOVED_MAX = 256;
@@ -163,8 +166,12 @@ export function encodeChange(message: Changed, nowMs: number, edit?: Encoded): E
   const { id, offset, timestampMs } = message ?? {};
   if (offset === undefined || timestampMs === undefined)
     throw new RangeError('`edit` and `remove` need a message, not a write or an id');
+  const { headers: received = [] } = message;
+  const sharedId = headerText({ headers: received }, ID_HEADER) ?? id;
+  // Only the first position of a resent event outlasts a further restore, and the id of an own event lacks it.
+  const position = sharedId === id ? `${offset}@${timestampMs}` : sharedId;
   const all = [
-    { key: REPLACES_HEADER, value: utf8Encode(`${offset}@${timestampMs} ${id}`) },
+    { key: REPLACES_HEADER, value: utf8Encode(`${position} ${id}`) },
     { key: EDITED_HEADER, value: utf8Encode(`${nowMs}`) },
     ...headers,
   ];

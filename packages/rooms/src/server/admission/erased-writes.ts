@@ -77,5 +77,7 @@ export async function isOfErasedEvent(
 ): Promise<boolean> {
   const author = event.writer.slice(0, event.writer.lastIndexOf('|'));
   if (edit.acceptedMs! <= ((await deletedMs(logs, edit, author)) ?? -1)) return true;
-  return isEventErased(logs, edit.topic, edit.room, edit.target!.position);
+  const { position, first } = edit.target!;
+  if (first && (await isEventErased(logs, edit.topic, edit.room, first))) return true;
+  return isEventErased(logs, edit.topic, edit.room, position);
 }

@@ -33,7 +33,7 @@ export async function eventOfPage(
   write: SentWrite,
 ): Promise<LogRecord | undefined> {
   const { room } = write;
-  const { position, own } = write.target!;
+  const { position, first, own } = write.target!;
   const isAnswered = (): boolean => !own || !changer.isUnanswered(own.writer, own.sequence);
   if (!(await partition.changes.until(isAnswered, EARLIER_WRITE_MS)))
     throw new Error('the event is not stored yet');
@@ -43,14 +43,18 @@ export async function eventOfPage(
   const written =
     name && (await partition.ask((store) => store.writes.find(room, name.writer, name.sequence)));
   if (typeof written === 'object') return currentEvent(partition, room, written.offset);
-  const event = await eventAt(partition, room, position);
-  if (event === undefined) return undefined;
-  if (event.offset === position.offset && event.timestampMs === position.timestampMs) return event;
-  // Another page may have claimed the former position of a lost event.
-  const isMeant = name
-    ? event.writer === name.writer
-    : hasSignedPosition(event, position) || event.author === changer.author;
-  return isMeant ? event : undefined;
+  // A second restore loses the position that the event has got after the first.
+  for (const each of first ? [position, first] : [position]) {
+    const event = await eventAt(partition, room, each);
+    if (event === undefined) continue;
+    if (event.offset === each.offset && event.timestampMs === each.timestampMs) return event;
+    // Another page may have claimed the former position of a lost event.
+    const isMeant = name
+      ? event.writer === name.writer
+      : hasSignedPosition(event, each) || event.author === changer.author;
+    if (isMeant) return event;
+  }
+  return undefined;
 }
 
 export interface EventName {

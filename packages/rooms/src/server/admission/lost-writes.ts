@@ -96,21 +96,28 @@ export async function decideResent(it: Resent): Promise<Verdict> {
   }
 }
 
-/** They give a new write the id of a lost event. There are none if that event is back, or was deleted or erased. */
-async function notesOfFormer(
+const hasFormerWrite = async (
   { sender, partition, write }: Resent,
-  { offset, timestampMs, sequences }: FormerEvent,
-): Promise<HeaderInput[]> {
+  { sequences }: FormerEvent,
+): Promise<boolean> =>
+  sequences.length > 0 &&
+  partition.ask(({ writes }) =>
+    sequences.some((it) => typeof writes.find(write.room, sender.writer.key, it) === 'object'),
+  );
+
+/** They give a new write the id of a lost event. There are none if that event is back, or was deleted or erased. */
+async function notesOfFormer(it: Resent, former: FormerEvent): Promise<HeaderInput[]> {
+  const { sender, partition, write } = it;
+  const { offset, timestampMs } = former;
   const { logs } = sender.services;
   const { topic, room } = write;
   const first = { offset, timestampMs };
-  const isStored = await partition.ask(
-    ({ writes }) =>
-      sequences.some((it) => typeof writes.find(room, sender.writer.key, it) === 'object') ||
-      typeof writes.find(room, firstPositionKeyOf(first), 0) === 'object',
+  const isClaimed = await partition.ask(
+    ({ writes }) => typeof writes.find(room, firstPositionKeyOf(first), 0) === 'object',
   );
   const isTaken =
-    isStored ||
+    isClaimed ||
+    (await hasFormerWrite(it, former)) ||
     (await eventAt(partition, room, first)) !== undefined ||
     timestampMs <= ((await deletedMs(logs, write, sender.author)) ?? -1) ||
     (await isEventErased(logs, topic, room, first));
@@ -139,6 +146,8 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
     notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
   }
   const proven = provenEventOf(sender, write);
+  // The write is a `resend()` of an event that this backup has.
+  if (proven !== undefined && (await hasFormerWrite(it, proven))) return NO_RECORD;
   if (proven !== undefined) notes.push(textHeader(ID_HEADER, claimOfEvent(proven)));
   const verdict = await it.authorize();
   if (proven === undefined && 'headers' in verdict)
@@ -236,9 +245,8 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
     return superseded('the event was erased');
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
-  return noted(earlyMark(name, write.target!.position, write), [
-    textHeader(PROOF_HEADER, String(write.origin)),
-  ]);
+  const { position, first = position } = write.target!;
+  return noted(earlyMark(name, first, write), [textHeader(PROOF_HEADER, String(write.origin))]);
 }
 
 async function withItsChange(

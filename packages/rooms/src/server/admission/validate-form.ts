@@ -20,6 +20,8 @@ const REMOVED_CHARACTERS_MAX = 8 * 1024;
 /** The event that a page edits or removes. The page names `own` if it has written the event itself. */
 export interface Target {
   readonly position: Position;
+  /** The position in the event's id, if that is another one. The event may have had it before a restore. */
+  readonly first?: Position | undefined;
   readonly own: { readonly writer: string; readonly sequence: number } | undefined;
 }
 
@@ -39,15 +41,19 @@ export type SentWrite = Omit<MessageOf<FromPage, 'write'>, 'type' | 'isCancelled
     readonly formerEvent?: FormerEvent | undefined;
   };
 
-const TARGET = /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$)?/;
+const TARGET =
+  /^(-1|\d{1,15})@(-?[\d.]{1,24}) (?:([\w-]{1,40}):(\d{1,15})$|(\d{1,15})@([\d.]{1,24})$)?/;
 
 /** Undefined unless the first header names an event. A write with a malformed one is refused for its reserved name. */
 export function targetIn(content: Content): Target | undefined {
   if (content.headers[0]?.key !== REPLACES_HEADER) return undefined;
-  const [, offset, timestampMs, writer, sequence] = TARGET.exec(targetOf(content) ?? '') ?? [];
+  const [, offset, timestampMs, writer, sequence, firstOffset, firstMs] =
+    TARGET.exec(targetOf(content) ?? '') ?? [];
   if (offset === undefined) return undefined;
+  const hasMoved = firstMs !== undefined && (firstOffset !== offset || firstMs !== timestampMs);
   return {
     position: { offset: Number(offset), timestampMs: Number(timestampMs) },
+    ...(hasMoved && { first: { offset: Number(firstOffset), timestampMs: Number(firstMs) } }),
     own: writer === undefined ? undefined : { writer, sequence: Number(sequence) },
   };
 }

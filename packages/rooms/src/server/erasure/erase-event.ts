@@ -22,7 +22,12 @@ import type { EventErasure, UnfinishedErasures } from './unfinished.ts';
 export interface Erased {
   readonly isFound: boolean;
   readonly isErased: boolean;
+  /** As in the result of `ServerRoom.erase`. */
+  readonly first?: Position;
 }
+
+const WAS_RESENT =
+  'an erased event had been sent again after a restore: to repeat its erasure after a further restore, name its first offset and time';
 
 interface Edits {
   readonly offsets: ReadonlySet<number>;
@@ -52,11 +57,23 @@ export async function eraseEvent(
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
   }
-  const work = (): Promise<Erased> => eraseFound(services, log, name, event, shown !== undefined);
+  const first = otherFirstPositionOf(event, named);
+  if (first) services.logger.warn(WAS_RESENT, { topic: name.topic, room, ...first });
+  const work = async (): Promise<Erased> => ({
+    ...(await eraseFound(services, log, name, event, shown !== undefined)),
+    ...(first && { first }),
+  });
   if (unfinished === undefined) return work();
   // With a time, the note cannot name another event that gets this offset after a restore.
   const { timestampMs = event.timestampMs } = named;
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
+}
+
+/** Undefined unless a page has sent the event again, and the caller has named its new position. */
+function otherFirstPositionOf(event: LogRecord, named: EventName): Position | undefined {
+  const { firstOffset: offset, acceptedMs: timestampMs } = event;
+  const isNamed = offset === named.offset && timestampMs === named.timestampMs;
+  return offset === undefined || isNamed ? undefined : { offset, timestampMs };
 }
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */

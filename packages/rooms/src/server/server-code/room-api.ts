@@ -192,6 +192,7 @@ export interface ServerRoom {
   /**
    * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
    * with its edits and the errors of handlers for it. Both are false if the room has no such event. `copies` and `remaining` are as in `delete`.
+   * If a page had sent the event again after a restore, `first` has its first position. Pass that to repeat the call after a further restore.
    */
   erase(
     of: Topic<never, never, unknown, unknown> | string,
@@ -199,6 +200,7 @@ export interface ServerRoom {
   ): Promise<{
     readonly isFound: boolean;
     readonly isErased: boolean;
+    readonly first?: { readonly offset: number; readonly timestampMs: number };
     readonly copies?: readonly string[];
     readonly remaining?: AuthorErasure['remaining'];
   }>;
