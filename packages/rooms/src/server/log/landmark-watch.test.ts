@@ -1,7 +1,7 @@
 import { SHARED_PRODUCER_ID } from '@odradek/protocol';
 import { expect, it } from 'vitest';
 import { LandmarkWatch } from './landmark-watch.ts';
-import type { Landmark } from './landmarks.ts';
+import { Landmarks, type Landmark } from './landmarks.ts';
 
 it.each([
   ['its wall clock', 0],
@@ -29,4 +29,15 @@ it.each([
     [0, 1000],
     [2, 1070],
   ]);
+});
+
+it('lets a landmark count while it is being stored', async () => {
+  const place = { topic: 'tasks', partition: 0 };
+  const landmarks = new Landmarks({ askState: async () => undefined } as never, place);
+  landmarks.add = () => new Promise(() => {});
+  const clock = { wallTimeMs: () => 15_000, monotonicMs: () => 0 };
+  const watch = new LandmarkWatch({ clock, landmarks } as never);
+  watch.onBatch({ baseOffset: 4, maxTimestampMs: 15_000 } as never, {} as never, true, true);
+  const asked = [landmarks.isLater(4, 10_000), landmarks.isLater(3, 10_000)];
+  expect(await Promise.all([...asked, landmarks.isLater(4, 15_000)])).toEqual([true, false, false]);
 });

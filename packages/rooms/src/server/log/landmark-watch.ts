@@ -59,6 +59,7 @@ export class LandmarkWatch {
 
   constructor(parts: WatchParts) {
     this.#parts = parts;
+    parts.landmarks.unstored = this.#waiting;
   }
 
   /** The log may have been replaced. */

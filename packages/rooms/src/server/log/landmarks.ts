@@ -43,6 +43,8 @@ export const rowKeyOf = (offset: number): string =>
 const parse = (text = '[]'): Landmark[] => JSON.parse(text) as Landmark[];
 
 export class Landmarks {
+  /** Those that this server has yet to store. One with `onlyIf` may turn out to be needless. */
+  unstored: readonly { readonly landmark: Landmark; readonly onlyIf?: string }[] = [];
   readonly #state: StateRows;
   /** A room of the state topic that no page can name. */
   readonly #room: string;
@@ -67,6 +69,8 @@ export class Landmarks {
 
   /** Whether the record at this offset is from a later second than this time. */
   async isLater(offset: number, timeMs: number): Promise<boolean> {
+    const unstored = this.unstored.findLast((it) => it.landmark[0] <= offset);
+    if (unstored && !unstored.onlyIf && unstored.landmark[1] > secondOf(timeMs)) return true;
     const landmark = await this.at(offset);
     return landmark !== undefined && landmark[1] > secondOf(timeMs);
   }

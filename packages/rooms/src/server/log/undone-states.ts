@@ -57,6 +57,8 @@ export async function isPositionUndone(
   { offset, timestampMs }: Position,
   proofCount: number,
 ): Promise<boolean> {
+  // The mark that proves this may take the very offset, so the answer cannot be had again.
+  if (!(await partition.reach(offset, proofCount))) return true;
   if (timestampMs >= STAMPED_MIN) {
     const boundMs = unstampedMs(timestampMs);
     const claimed = { partition, proofCount, boundMs };
@@ -67,7 +69,6 @@ export async function isPositionUndone(
       (await isUndoneUpTo({ ...claimed, boundMs: boundMs + SERVER_AHEAD_MS }, offset));
     return isCertain || (await restoredMsOf(partition)) > boundMs;
   }
-  if (!(await partition.reach(offset, proofCount))) return true;
   // This is the time of a record, to which a Kafka program can give any. So later records in front of it prove nothing alone.
   const isRestored = (await restoredMsOf(partition)) > timestampMs;
   return isRestored && isUndoneUpTo({ partition, proofCount, boundMs: timestampMs }, offset);
