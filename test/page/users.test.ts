@@ -97,6 +97,16 @@ const code = `
         return get.call(this, key);
       };
     },
+    failListings(name) {
+      const { keys } = FileSystemDirectoryHandle.prototype;
+      FileSystemDirectoryHandle.prototype.keys = function () {
+        if (this.name === name) throw new DOMException('no listing', 'InvalidStateError');
+        return keys.call(this);
+      };
+    },
+    blockDatabases() {
+      indexedDB.open = () => { throw new DOMException('no databases', 'SecurityError'); };
+    },
     /** The page ends as soon as the bus reports the sign-out. */
     signOutAndHang() {
       bus.subscribe(() => { if (bus.getSnapshot().closed) alert('signed out'); });
@@ -146,6 +156,8 @@ interface Tab {
   stored(name: string): Promise<readonly string[]>;
   deleteDatabases(): Promise<unknown>;
   deleteRegisterSoon(): void;
+  failListings(name: string): void;
+  blockDatabases(): void;
   signOutAndHang(): void;
   ignoreFreezing(): void;
 }
@@ -425,6 +437,22 @@ describe('a bus with the option `user`', () => {
     expect([await bob.topics(), await onServer()]).toEqual([[], []]);
     const back = await tabOf(undefined, { user: 'alice', storage: 'opfs' });
     expect(await back.status()).toMatchObject({ outbox: { pending: 1 } });
+  });
+
+  it("opens no user's data without the register, if the marks are unreadable or IndexedDB fails", async () => {
+    const alice = await tabOf(undefined, { user: 'alice', storage: 'opfs' });
+    await alice.send('diary', 'private');
+    await alice.page.close();
+    const [bob, guest] = [await newTab(), await newTab()];
+    await bob.deleteDatabases();
+    await guest.blockDatabases();
+    expect(await guest.open({ name, storage: 'opfs' })).toMatchObject({
+      message: expect.stringContaining('no databases'),
+    });
+    await bob.failListings(name);
+    expect(await bob.open({ name, user: 'bob', storage: 'opfs' })).toMatchObject({
+      message: 'no listing',
+    });
   });
 });
 

@@ -3,6 +3,7 @@ import { AuthenticationFailed, ConnectionLost } from '@odradek/client/client-err
 import { subjectOf } from '../credentials/token-claims.ts';
 import type { Credentials } from '../credentials/token-source.ts';
 import { within } from '../timing.ts';
+import { markedStores } from './owner-marks.ts';
 import { hasDatabase } from './register-database.ts';
 import type { BusRegister } from './register-database.ts';
 import { chooseStore, hasUsers } from './register.ts';
@@ -60,6 +61,7 @@ export async function openStore(options: UserOptions): Promise<OpenedStore> {
   if (credentials === undefined)
     return (await choose(undefined).catch(async (error: unknown) => {
       if (await within(TOKEN_WAIT_MS, hasDatabase(), () => true)) throw error;
+      if ((await markedStores(name)).some(({ storageName }) => storageName === name)) throw error;
       // A bus without users may keep its data in OPFS, and then works without IndexedDB.
       return { store: { storageName: name }, turn: 0, isProven: false };
     }))!;

@@ -22,19 +22,30 @@ export async function markOwner({ storageName, user }: Store): Promise<void> {
   }
 }
 
-/** @param name - the name of the bus */
+/**
+ * Rejects if it cannot read a folder, because a store without a mark goes to anybody.
+ *
+ * @param name - the name of the bus
+ */
 export async function markedStores(name: string): Promise<readonly Store[]> {
   const stores: Store[] = [];
+  let root: FileSystemDirectoryHandle;
   try {
-    const root = await navigator.storage.getDirectory();
-    for await (const storageName of namesIn(root)) {
-      if (storageName.replace(/~[\da-f-]{36}$/, '') !== name) continue;
+    root = await navigator.storage.getDirectory();
+  } catch {
+    // This browser, or this window, has no OPFS.
+    return stores;
+  }
+  for await (const storageName of namesIn(root)) {
+    if (storageName.replace(/~[\da-f-]{36}$/, '') !== name) continue;
+    try {
       for await (const file of namesIn(await root.getDirectoryHandle(storageName)))
         if (file.endsWith(SUFFIX))
           stores.push({ storageName, user: decodeURIComponent(file.slice(0, -SUFFIX.length)) });
+    } catch (error) {
+      // Another tab has deleted the folder, or the name is that of a file of the app.
+      if (!/^(NotFound|TypeMismatch)Error$/.test((error as Error).name)) throw error;
     }
-  } catch {
-    // This browser, or this window, has no OPFS.
   }
   return stores;
 }
