@@ -1,5 +1,5 @@
 /** Tests what pages learn when the database of their mutations has lost calls that the log still has, in virtual time. */
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
 import { replaceOrigins } from '../testing/client-page.ts';
 import { RECOVERY_MS, ROOM, start } from '../testing/database-world.ts';
@@ -86,6 +86,51 @@ it('refuses the calls on a lost state until it is mended, also of a page that wa
   await mend();
   await commit('late');
   expect(refused).toHaveLength(2);
+});
+
+describe("a call on a row that the app's backend has changed", () => {
+  async function startWithChange(isBackedUp: boolean) {
+    const stage = await start(true);
+    const { world, page, room } = stage;
+    room.rows(cards).subscribe(() => {});
+    await stage.commit('a', undefined, undefined, true);
+    await world.wait(30_000);
+    const restore = isBackedUp ? await backUp(world) : undefined;
+    await world.wait(30_000);
+    let position = 1000;
+    const change = (key: string): Promise<unknown> => {
+      const value = new TextEncoder().encode('{"n":2}');
+      const row = { position: ++position, transaction: key, key, value, version: 1 };
+      const log = world.servers[0]!.server!.bridgePort().logOf('db');
+      const rest = { author: null, isOfTable: false, hasMore: false };
+      return world.result(log.write(ROOM, 'cards', [{ ...row, ...rest }]));
+    };
+    await change('a');
+    await world.wait(500);
+    page.setOffline(true);
+    await world.result(room.mutate(add, 'a'));
+    async function refusals(): Promise<string[]> {
+      await stage.comeBack();
+      await world.until(() => stage.refused.length + stage.database.calls.size === 2);
+      return stage.refused.map(({ errorName }) => errorName);
+    }
+    return { world, restore, change, refusals };
+  }
+
+  it('runs after the servers have crashed before they could note that change', async () => {
+    const { world, refusals } = await startWithChange(false);
+    for (const server of world.servers) server.kill();
+    await world.start();
+    expect(await refusals()).toEqual([]);
+  });
+
+  it('is refused if a restore has lost that change, and another has taken its offset', async () => {
+    const { world, restore, change, refusals } = await startWithChange(true);
+    await world.wait(2000);
+    await restore!();
+    await change('b');
+    expect(await refusals()).toEqual(['Superseded']);
+  });
 });
 
 it.each([true, false])(

@@ -45,7 +45,9 @@ export interface Given {
   readonly isWatched: boolean;
 }
 
-export const isOfServer = ({ writer, mark }: LogRecord): boolean => (writer ?? mark) !== undefined;
+/** The record of a bridge has only the seal, unless it is of a call. */
+export const isOfServer = ({ writer, mark, isSealed }: LogRecord): boolean =>
+  isSealed || (writer ?? mark) !== undefined;
 
 const isUnnoted = ({ end, notedEnd }: OwnWatch): boolean => notedEnd < end;
 
