@@ -1,6 +1,7 @@
 /** Tests restores that leave no landmark, and the ordinary events that must not pass for one (log/watch-notes.ts in the room server). */
 import { Admin, Consumer, Producer } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
+import { ImportWriter } from '@odradek/rooms/operator';
 import { describe, expect, it } from 'vitest';
 import { ROOM } from '../testing/attachment-world.ts';
 import { backUp, whileStopped } from '../testing/backups.ts';
@@ -40,6 +41,15 @@ async function startStage(
     const record = { value: utf8Encode('{}'), ...(timestampMs && { timestampMs }) };
     for (const key of keys)
       await run(producer.send('tasks', { ...record, key: utf8Encode(`${ROOM}|${key}`) }));
+  }
+
+  /** Replaces rows as an import, which seals its records and keeps their times. */
+  async function importRows(timestampMs: number, keys: readonly string[]): Promise<void> {
+    const writer = new ImportWriter(newCluster());
+    const part = { partition: 0, nextOffset: 0, records: [], hasRows: true };
+    writer.locate(ROOM, 'tasks', { ...part, originals: async () => [] });
+    const row = { room: ROOM, topic: 'tasks', author: null, version: 1, headers: [], timestampMs };
+    await run(writer.write(keys.map((key) => ({ ...row, key, value: utf8Encode('{}') }))));
   }
 
   async function publish(): Promise<void> {
@@ -106,7 +116,7 @@ async function startStage(
 
   const rebuild = () => whileStopped(world, async () => server.store.lose());
   return {
-    ...{ ...stage, server, produce, publish, writeSecrets, compact, rebuild, restart },
+    ...{ ...stage, server, produce, importRows, publish, writeSecrets, compact, rebuild, restart },
     ...{ writtenNotes, deleteNotes, serveAsEarlierRelease, expectRefused, expectStored },
   };
 }
@@ -160,22 +170,26 @@ describe('a pending write under a view is refused', () => {
     await stage.expectRefused();
   });
 
-  it('if a program has done so while no server ran, and the record at the position stays', async () => {
-    const stage = await startStage();
-    const { run, ann, bob } = stage;
-    await stage.accepted(ann.room.update(tasks, 'a', { isPrivate: true }));
-    await stage.accepted(ann.room.publish(tasks, { key: 'b', value: {} }));
-    await stage.world.wait(500);
-    bob.page.setOffline(true);
-    for (const [, write] of SECRETS) await run(write(bob.room));
-    await stage.world.wait(1000);
-    await stage.restore();
-    stage.server.kill();
-    await stage.produce(WALL_ORIGIN_MS, ['a', 'b']);
-    await stage.compact(stage.produce);
-    await stage.rebuild();
-    await stage.expectRefused();
-  });
+  it.each(['a program', 'an import'])(
+    'if %s has done so while no server ran, and the record at the position stays',
+    async (by) => {
+      const stage = await startStage();
+      const { run, ann, bob } = stage;
+      await stage.accepted(ann.room.update(tasks, 'a', { isPrivate: true }));
+      await stage.accepted(ann.room.publish(tasks, { key: 'b', value: {} }));
+      await stage.world.wait(500);
+      bob.page.setOffline(true);
+      for (const [, write] of SECRETS) await run(write(bob.room));
+      await stage.world.wait(1000);
+      await stage.restore();
+      stage.server.kill();
+      const refill = by === 'a program' ? stage.produce : stage.importRows;
+      await refill(WALL_ORIGIN_MS, ['a', 'b']);
+      await stage.compact(stage.produce);
+      await stage.rebuild();
+      await stage.expectRefused();
+    },
+  );
 
   // A server that starts with the time of the backup stores the same as one that resumes with its memory.
   it.each([

@@ -45,9 +45,9 @@ export interface Given {
   readonly isWatched: boolean;
 }
 
-/** The record of a bridge has only the seal, unless it is of a call. */
-export const isOfServer = ({ writer, mark, isSealed }: LogRecord): boolean =>
-  isSealed || (writer ?? mark) !== undefined;
+/** A bridge ends each chunk with a record that has a `group`. A seal proves no time, because an import seals old records. */
+export const isOfServer = ({ writer, mark, group }: LogRecord): boolean =>
+  (writer ?? mark ?? group) !== undefined;
 
 const isUnnoted = ({ end, notedEnd }: OwnWatch): boolean => notedEnd < end;
 
