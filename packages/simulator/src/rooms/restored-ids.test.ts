@@ -1,8 +1,12 @@
 /** Tests that an event keeps its shared id when its page sends it again after a restore. */
+import { utf8Encode } from '@odradek/protocol/utf8';
 import { sharedIdOf } from '@odradek/rooms';
+import { ImportWriter } from '@odradek/rooms/operator';
 import { describe, expect, it } from 'vitest';
 import { TRIP, chat, startTrip } from '../testing/restored-trip.ts';
 import { WirePage } from '../testing/wire-page.ts';
+import { WALL_ORIGIN_MS } from '../time/virtual-clock.ts';
+import { startClient } from '../workload/client-host.ts';
 
 async function startWithQuestion() {
   const trip = await startTrip();
@@ -260,4 +264,28 @@ describe('a write that claims the former position of an event of another user', 
       ['ann', 'Who flies?'],
     ]);
   });
+});
+
+it('a change of a removed event does not reach another that an import has put at the position in its id', async () => {
+  const { world, server, open, events } = await startTrip();
+  const { cluster } = startClient(world.environment, 'admin', world.newName('admin'));
+  const writer = new ImportWriter(cluster);
+  const part = { partition: 0, nextOffset: 0, records: [], hasRows: false };
+  writer.locate(TRIP, 'chat', { ...part, originals: async () => [] });
+  const timestampMs = WALL_ORIGIN_MS;
+  const shared = { room: TRIP, topic: 'chat', key: null, author: null, version: 1, headers: [] };
+  const imported = ['first', 'second'].map((text, at) => ({
+    ...{ ...shared, timestampMs, value: utf8Encode(JSON.stringify(text)) },
+    id: `${at + 1}@${timestampMs}`,
+  }));
+  await world.result(writer.write(imported));
+  const bob = await open('bob');
+  await world.until(() => bob.messages().length === 2);
+  const [first, second] = bob.messages();
+  expect(first!.id).toBe(`${second!.offset}@${second!.timestampMs}`);
+  bob.page.setOffline(true);
+  await world.result(bob.room.edit(chat, first!, 'edited'));
+  await world.result(server().room(TRIP).remove(chat, first!));
+  await bob.comeBack();
+  expect([await events(), bob.refusals]).toMatchObject([[{ value: 'second' }], ['EventMissing']]);
 });

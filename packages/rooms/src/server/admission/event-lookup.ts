@@ -1,9 +1,9 @@
 /** Finds the event that an edit or a removal names. */
-import { editOf } from '../../records/changes.ts';
+import { editOf, sharedIdOf } from '../../records/changes.ts';
 import { currentEvent } from '../log/current-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { eventAt } from '../log/identity.ts';
-import { hasSignedPosition, parseProof, writerKeyOf } from '../log/log-record.ts';
+import { claimOfEvent, hasSignedPosition, parseProof, writerKeyOf } from '../log/log-record.ts';
 import type { LogRecord, WriteName } from '../log/log-record.ts';
 import type { SentWrite } from './validate-form.ts';
 
@@ -47,7 +47,9 @@ export async function eventOfPage(
   for (const each of first ? [position, first] : [position]) {
     const event = await eventAt(partition, room, each);
     if (event === undefined) continue;
-    if (event.offset === each.offset && event.timestampMs === each.timestampMs) return event;
+    if (event.offset === each.offset && event.timestampMs === each.timestampMs)
+      // The id of an imported event is a position in another log. An import keeps times, so its neighbour may be there.
+      return each === position || sharedIdOf(event) === claimOfEvent(each) ? event : undefined;
     // Another page may have claimed the former position of a lost event.
     const isMeant = name
       ? event.writer === name.writer
