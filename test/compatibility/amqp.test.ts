@@ -54,7 +54,7 @@ it('queues keep their terms and their priorities without a new declaration', asy
   await pause(500);
   await channel.assertQueue('later');
   const later = await collect(channel, 'later');
-  await expect.poll(() => textsOf(later), { timeout: 15_000 }).toEqual(['normal']);
+  await expect.poll(() => textsOf(later)).toEqual(['normal']);
 
   const failed = once(channel, 'error');
   await collect(channel, 'hurried', {});

@@ -81,5 +81,5 @@ it('the target erases the records that the source has erased since they were cop
   await producer.close();
   await new Admin(source).alterConfig({ topic: TOPIC }, { 'odradek.erase.request': '1' });
   await move.switchOver();
-  await expect.poll(() => contentOf(target), { timeout: 30_000 }).toEqual([]);
+  await expect.poll(() => contentOf(target)).toEqual([]);
 });

@@ -936,13 +936,13 @@ it('erases deleted and changed rows that have reached the log without an author'
       .some((name) => readFileSync(join(folder.path, name)).includes(text));
   expect(await broker.eraseAuthor('tom')).toEqual({ isErased: true, records: 2, remaining: [] });
   await expect
-    .poll(() => [1, 2, 3].map((id) => isStored(`text of ${id}`)), { timeout: 30_000 })
+    .poll(() => [1, 2, 3].map((id) => isStored(`text of ${id}`)))
     .toEqual([false, false, true]);
   expect(await rows()).toEqual({ 2: 'anew', 3: 'text of 3' });
   await pool.query("update orders set status = '' where id = 3");
   await rows();
   expect(await broker.eraseAuthor('tim')).toEqual({ isErased: true, records: 1, remaining: [] });
-  await expect.poll(() => isStored('text of 3'), { timeout: 30_000 }).toBe(false);
+  await expect.poll(() => isStored('text of 3')).toBe(false);
   expect(await rows()).toEqual({ 2: 'anew', 3: '' });
   await stop();
 });

@@ -198,7 +198,7 @@ describe('the keys', () => {
       await verify(await tokenOf(alg), (isRemoved) => sessions.push(isRemoved));
     provider.body = onlyRsa();
     provider.nowMs = 60_000;
-    await expect.poll(() => sessions.map((it) => it()), { timeout: 30_000 }).toEqual([true, false]);
+    await expect.poll(() => sessions.map((it) => it())).toEqual([true, false]);
     await expect(verify(await tokenOf('ES256'))).rejects.toThrow('no applicable key');
     expect(provider.paths).toHaveLength(2);
   });

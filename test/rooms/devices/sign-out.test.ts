@@ -50,4 +50,4 @@ it('counts the rooms that it cannot verify after a loss', async () => {
     count: 3,
   });
   expect(await rooms.signOut({ discardUnsent: 3 })).toEqual({ isErased: true });
-}, 60_000);
+});

@@ -274,7 +274,7 @@ describe('a removed user', () => {
     let isAnswered = false;
     const answer = say(client, last).finally(() => (isAnswered = true));
     // The refusal is delayed, by a timer that begins after the hashes are calculated.
-    await expect.poll(() => (clock.advance(100), isAnswered), { timeout: 30_000 }).toBe(true);
+    await expect.poll(() => (clock.advance(100), isAnswered)).toBe(true);
     expect((await answer).errorCode).toBe(ErrorCode.SASL_AUTHENTICATION_FAILED);
   });
 });

@@ -14,14 +14,12 @@ import { testSmallFiles } from './volume/small-files.ts';
 import { VolumeSubject, type VolumeSetup } from './volume/subject.ts';
 import { testSyncs } from './volume/syncs.ts';
 
-const TEST_TIMEOUT_MS = 20_000;
-
 /** Registers the tests. `setup` is called before each test. */
 export function volumeContract(
   name: string,
   setup: () => Promise<VolumeSetup> | VolumeSetup,
 ): void {
-  describe(`the ${name} volume`, { timeout: TEST_TIMEOUT_MS }, () => {
+  describe(`the ${name} volume`, () => {
     const subject = new VolumeSubject(setup);
     beforeEach(() => subject.begin());
     afterEach(() => subject.end());

@@ -147,7 +147,7 @@ describe('tabs', () => {
     const taken = new Promise<void>((resolve) => (release = resolve));
     void navigator.locks.request(leaderLock, { steal: true }, () => taken);
     while (slow!.hosted === 0) await new Promise((resolve) => setTimeout(resolve, 5));
-    await expect.poll(() => slow!.hosts, { timeout: 30_000 }).toBe(0);
+    await expect.poll(() => slow!.hosts).toBe(0);
     release();
   });
 
