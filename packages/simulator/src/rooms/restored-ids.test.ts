@@ -85,6 +85,27 @@ describe('the shared id of a resent event', () => {
     expect([await events(), ann.refusals]).toEqual([[], ['Superseded', 'EventMissing']]);
   });
 
+  it.each(['first', 'second'])(
+    'lets an erasure by its %s position take an edit that waits after a second restore',
+    async (which) => {
+      const { world, server, ann, bob, accepted, restore, events, leave } =
+        await startWithQuestion();
+      const [first] = await events();
+      await restore();
+      await ann.comeBack();
+      await bob.comeBack();
+      const [second] = await events();
+      await accepted(bob.room.edit(chat, bob.messages()[0]!, 'Who flies?'));
+      leave();
+      await restore();
+      await bob.comeBack();
+      const named = which === 'first' ? first! : second!;
+      await world.result(server().room(TRIP).erase(chat, named));
+      await ann.comeBack();
+      expect((await events()).map((it) => it.value)).not.toContain('Who flies?');
+    },
+  );
+
   it('does not keep the message from being published again', async () => {
     const { world, server, ann, bob, id, accepted, restore } = await startWithQuestion();
     await restore();
@@ -223,6 +244,16 @@ describe('a write that claims the former position of an event of another user', 
       expect(ann.refusals).toEqual(['Superseded']);
     },
   );
+
+  it('does not make its own erasure name that position', async () => {
+    const { world, server, restore, claim, events, logged } = await startWithClaim();
+    await restore();
+    await claim();
+    const [ofEve] = await events();
+    const result = await world.result(server().room(TRIP).erase(chat, ofEve!));
+    expect([result.isFound, result.first]).toEqual([true, undefined]);
+    expect(logged()).not.toContain('name its first offset and time');
+  });
 
   it.each([true, false])(
     'does not take a pending removal (offset taken: %s)',

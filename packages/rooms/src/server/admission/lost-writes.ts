@@ -245,8 +245,9 @@ async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
     return superseded('the event was erased');
   if (isReplacedBy(await earlyChangeOf(partition, room, name)))
     return superseded('the event has changed');
-  const { position, first = position } = write.target!;
-  return noted(earlyMark(name, first, write), [textHeader(PROOF_HEADER, String(write.origin))]);
+  const { position, first } = write.target!;
+  const mark = earlyMark(name, first ? [first, position] : [position], write);
+  return noted(mark, [textHeader(PROOF_HEADER, String(write.origin))]);
 }
 
 async function withItsChange(

@@ -6,7 +6,8 @@ import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { topicOfFailure } from '../log/handler-rows.ts';
 import { deletedMs } from '../log/history.ts';
-import { claimOfEvent, firstPositionKeyOf, type LogRecord } from '../log/log-record.ts';
+import { claimOfEvent, firstPositionKeyOf, hasSignedPosition } from '../log/log-record.ts';
+import type { LogRecord } from '../log/log-record.ts';
 import { noteEventErasure } from '../log/lost-versions.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
@@ -69,11 +70,15 @@ export async function eraseEvent(
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
 
-/** Undefined unless a page has sent the event again, and the caller has named its new position. */
+/**
+ * Undefined unless a page has sent the event again, and the caller has named its new position. A position that no server has
+ * signed may be that of another user's event, which a repeated erasure would take.
+ */
 function otherFirstPositionOf(event: LogRecord, named: EventName): Position | undefined {
   const { firstOffset: offset, acceptedMs: timestampMs } = event;
+  if (offset === undefined || !hasSignedPosition(event, { offset, timestampMs })) return undefined;
   const isNamed = offset === named.offset && timestampMs === named.timestampMs;
-  return offset === undefined || isNamed ? undefined : { offset, timestampMs };
+  return isNamed ? undefined : { offset, timestampMs };
 }
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */

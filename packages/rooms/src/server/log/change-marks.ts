@@ -17,7 +17,7 @@ import { digestOf } from './write-digest.ts';
 const EVENT_AUTHOR_HEADER = 'odradek.event.author';
 /** `digestOf` the event, because a handler may get the change after retention or an erasure has taken the event. */
 const EVENT_ID_HEADER = 'odradek.event.id';
-/** In an edit that waits for its event (early-changes.ts): `OFFSET@TIMESTAMP` of the event, as the page has named it. */
+/** In an edit that waits for its event (early-changes.ts): `OFFSET@TIMESTAMP` of the event, for each position that the page has named. */
 export const AWAITED_HEADER = 'odradek.event.position';
 /** Limits an erasure to the records below this offset. */
 const BEFORE_HEADER = 'odradek.before';
@@ -82,8 +82,10 @@ export function eventNamesIn(mark: LogRecord): string[] {
   if (change?.type === 'edited') return [String(change.offset)];
   const awaited = mark.mark === 'early' && mark.value !== null && parseProof(mark.proof ?? '');
   if (!awaited) return [];
-  const position = headerText(mark, AWAITED_HEADER);
-  return [claimOfEvent(awaited), ...(position === undefined ? [] : [position])];
+  const positions = mark.headers.flatMap(({ key, value }) =>
+    key === AWAITED_HEADER && value ? utf8Decode(value) : [],
+  );
+  return [...new Set([claimOfEvent(awaited), ...positions])];
 }
 
 /** Whose erasure removes the record from the files. */

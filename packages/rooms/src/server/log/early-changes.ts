@@ -13,15 +13,16 @@ import type { LogRecord, WriteName } from './log-record.ts';
 import { noteOf, type NamedWrite } from './writes/write-records.ts';
 import type { Accepted, Prepared } from './writes/write.ts';
 
-/** An erasure knows a lost event only by its `position`. */
+/** An erasure knows a lost event only by one of its `positions`. */
 export function earlyMark(
   { writer }: WriteName,
-  position: Position,
+  positions: readonly Position[],
   change: Omit<Content, 'key'>,
 ): Accepted {
   const author = writer.slice(0, writer.lastIndexOf('|'));
   const { value, headers } = changeMark({ offset: -1, timestampMs: -1, author }, change);
-  const awaited = value === null ? [] : [textHeader(AWAITED_HEADER, claimOfEvent(position))];
+  const awaited =
+    value === null ? [] : positions.map((it) => textHeader(AWAITED_HEADER, claimOfEvent(it)));
   return { mark: 'early', value, headers: [...headers.slice(1), ...awaited] };
 }
 
