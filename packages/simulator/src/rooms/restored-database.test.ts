@@ -1,9 +1,11 @@
 /** Tests what pages learn when the database of their mutations has lost calls that the log still has, in virtual time. */
+import { Admin } from '@odradek/client';
 import { describe, expect, it } from 'vitest';
-import { backUp } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import { replaceOrigins } from '../testing/client-page.ts';
 import { RECOVERY_MS, ROOM, start } from '../testing/database-world.ts';
 import { add, cards } from '../testing/test-board.ts';
+import { startClient } from '../workload/client-host.ts';
 
 it.each(['online', 'offline'])(
   'a page that is %s reports only its lost calls, once',
@@ -89,7 +91,7 @@ it('refuses the calls on a lost state until it is mended, also of a page that wa
 });
 
 describe("a call on a row that the app's backend has changed", () => {
-  async function startWithChange(isBackedUp: boolean) {
+  async function startWithChange(isBackedUp: boolean, hasDeletion = false) {
     const stage = await start(true);
     const { world, page, room } = stage;
     room.rows(cards).subscribe(() => {});
@@ -100,10 +102,16 @@ describe("a call on a row that the app's backend has changed", () => {
     let position = 1000;
     const change = (key: string): Promise<unknown> => {
       const value = new TextEncoder().encode('{"n":2}');
-      const row = { position: ++position, transaction: key, key, value, version: 1 };
+      const rest = { version: 1, author: null, isOfTable: false, hasMore: false };
+      const rows = [...(hasDeletion ? [{ key: 'gone', value: null }] : []), { key, value }];
       const log = world.servers[0]!.server!.bridgePort().logOf('db');
-      const rest = { author: null, isOfTable: false, hasMore: false };
-      return world.result(log.write(ROOM, 'cards', [{ ...row, ...rest }]));
+      const chunk = rows.map((row) => ({
+        ...row,
+        ...rest,
+        transaction: row.key,
+        position: ++position,
+      }));
+      return world.result(log.write(ROOM, 'cards', chunk));
     };
     await change('a');
     await world.wait(500);
@@ -116,6 +124,21 @@ describe("a call on a row that the app's backend has changed", () => {
     }
     return { world, restore, change, refusals };
   }
+
+  it('runs after a crash and compaction, if that change has begun with a deletion', async () => {
+    const { world, change, refusals } = await startWithChange(false, true);
+    for (const server of world.servers) server.kill();
+    await world.start();
+    const { cluster } = startClient(world.environment, 'admin', world.newName('admin'));
+    const eager = { 'min.compaction.lag.ms': '0', 'segment.ms': '1000' };
+    await world.result(new Admin(cluster).alterConfig({ topic: 'cards' }, eager));
+    for (let round = 0; round < 4; round++) {
+      await change('a');
+      await world.wait(5000);
+    }
+    await whileStopped(world, async () => world.servers.forEach(({ store }) => store.lose()));
+    expect(await refusals()).toEqual([]);
+  });
 
   it('runs after the servers have crashed before they could note that change', async () => {
     const { world, refusals } = await startWithChange(false);

@@ -264,10 +264,14 @@ export class Watcher {
     if (notedEnd >= from) return;
     const first = await recordAt(notedEnd);
     const last = await recordAt(from - 1);
-    if (!first || !last || !isOfServer(first) || !isOfServer(last)) return;
+    if (!first || !last || !isOfServer(last)) return;
     if (Math.abs(last.timestampMs - first.timestampMs) > UNNOTED_MS_MAX) return;
-    const firstSecond = secondOf(Math.max(0, first.timestampMs));
-    await this.#store({ second: firstSecond, from: notedEnd, end: from }, mayNote);
+    // If the first record proves no time, the last one shows by when the log had them all.
+    const { timestampMs } = isOfServer(first) ? first : last;
+    await this.#store(
+      { second: secondOf(Math.max(0, timestampMs)), from: notedEnd, end: from },
+      mayNote,
+    );
   }
 
   /** Ends the notes from before a jump of the clock where the doubt begins. */
