@@ -14,6 +14,7 @@ import type { Decision, Register } from './register.ts';
 const DATABASE = 'odradek.users';
 const STORE = 'registers';
 const ANSWER_MS = 10_000;
+const ATTEMPTS_MAX = 5;
 
 type Store<Mode extends IDBTransactionMode> = IDBPObjectStore<
   unknown,
@@ -27,12 +28,24 @@ export async function decideOn<Result>(
   name: string,
   decide: (register: Register) => Decision<Result>,
 ): Promise<Decision<Result>> {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+    const decision = await tryToDecide(name, decide);
+    if (decision) return decision;
+  }
+  throw unusable('it is deleted again and again');
+}
+
+/** Undefined if the register was deleted meanwhile. */
+async function tryToDecide<Result>(
+  name: string,
+  decide: (register: Register) => Decision<Result>,
+): Promise<Decision<Result> | undefined> {
   // Most decisions change nothing. They neither wait for the disk nor need free space.
   const stored: Register | undefined = await transact('readonly', async (store) => store.get(name));
   const first = stored ?? firstRegister(name, await markedStores(name));
   const unwritten = decide(first);
   if (unwritten[0] === first) return unwritten;
-  const written = await transact('readwrite', async (store) => {
+  return transact('readwrite', async (store) => {
     const current: Register | undefined = await store.get(name);
     // The register was deleted after the read, so the marks have to tell whose the stores are.
     if (stored && !current) return undefined;
@@ -40,7 +53,6 @@ export async function decideOn<Result>(
     await store.put(decision[0], name);
     return decision;
   });
-  return written ?? decideOn(name, decide);
 }
 
 /** The register of one bus, as one tab uses it. */
@@ -131,7 +143,11 @@ function transact<Mode extends IDBTransactionMode, T>(
     return Promise.reject(new Error(`no answer within ${ANSWER_MS} ms`));
   };
   return within(ANSWER_MS, run(), late).catch((cause: unknown) => {
-    const message = `the IndexedDB database ${DATABASE}, which keeps the data of users apart, cannot be used: ${String(cause)}`;
-    throw new HostedBrokerError(message, { cause });
+    throw unusable(cause);
   }) as Promise<T>;
+}
+
+function unusable(cause: unknown): HostedBrokerError {
+  const message = `the IndexedDB database ${DATABASE}, which keeps the data of users apart, cannot be used: ${String(cause)}`;
+  return new HostedBrokerError(message, { cause });
 }

@@ -241,10 +241,12 @@ export class Review {
       !!answers[at]!.isUnused && isCandidate(entry);
     if (!entries.some(isUnused)) return new Set();
     const ids = await idsInDatabaseCalls(this.#context.outbox);
-    const mayReturn = (entry: Entry, at: number): boolean =>
+    const mayBeDelivered = (entry: Entry, at: number): boolean =>
       !!answers[at]!.mayReturn && hadRecord(entry) && !this.#hasWaitedLong(entry);
     return new Set(
-      entries.filter((it, at) => isUnused(it, at) && (ids.has(it.ref.id) || mayReturn(it, at))),
+      entries.filter(
+        (it, at) => isUnused(it, at) && (ids.has(it.ref.id) || mayBeDelivered(it, at)),
+      ),
     );
   }
 

@@ -9,7 +9,7 @@ import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { Unverified } from '../link.ts';
 import { countRooms, laneKeyOf, type KeptLane } from '../storage/format.ts';
-import { isVoided } from '../storage/kept-writes.ts';
+import { afterDenial, isVoided } from '../storage/kept-writes.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
 import type { Context } from './part.ts';
@@ -400,10 +400,7 @@ export class Recovery {
     const left = receipts.slice(lostCount).filter((receipt) => receipt[2] > voidUpToMs);
     const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
     if (voidUpToMs === DENIED_MS && lostCount === 0)
-      return outbox.revise({
-        ...{ removed, lost: [], left: [lane.newest] },
-        lane: { ...lane, dropped: lane.newest },
-      });
+      return outbox.revise({ ...afterDenial(lane), removed, lost: [] });
     await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
     outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);

@@ -26,10 +26,13 @@ const bytesOf = ({ body }: Pick<KeptWrite, 'body'>): number => WRITE_BYTES + bod
 const headOf = async (transaction: StorageTransaction): Promise<KeptHead> =>
   ((await transaction.get(KEPT_HEAD, 0)) as KeptHead | undefined) ?? EMPTY;
 
-/**
- * Whether the server's `voidUpToMs` takes anything from the lane. A denial takes its writes, but leaves the newest
- * receipt, so that a later loss is reported.
- */
+/** A denial takes the lane's writes, but leaves the newest receipt, so that a later loss is reported. */
+export const afterDenial = (lane: KeptLane): { lane: KeptLane; left: Receipt[] } => ({
+  lane: { ...lane, dropped: lane.newest },
+  left: [lane.newest],
+});
+
+/** Whether the server's `voidUpToMs` takes anything from the lane. */
 export const isVoided = ({ oldest, newest, dropped }: KeptLane, voidUpToMs: number): boolean =>
   voidUpToMs === DENIED_MS ? dropped?.[0] !== newest[0] : voidUpToMs >= oldest[2];
 
@@ -124,8 +127,10 @@ export class KeptWrites {
     if (isGone === undefined) return this.#change(transaction, new Map([[key, lane]]));
     const stays = ([, offset, acceptedMs]: Receipt): boolean => !isGone(offset, acceptedMs);
     const kept = await this.list(transaction, lane);
-    if (voidUpToMs === DENIED_MS)
-      return this.remove(transaction, { ...lane, dropped: lane.newest }, kept, [lane.newest]);
+    if (voidUpToMs === DENIED_MS) {
+      const denied = afterDenial(lane);
+      return this.remove(transaction, denied.lane, kept, denied.left);
+    }
     const left = kept.map(({ receipt }) => receipt);
     if (lane.dropped) left.push(lane.dropped);
     const bodies = new Map(edited.map((event) => [event.offset, encodeContent(event)]));
@@ -158,7 +163,8 @@ export class KeptWrites {
     transaction.put(KEPT_HEAD, 0, { ...head, bytes });
     const [newest, oldest] = [left[0], left.at(-1)!];
     const dropped = lane.dropped?.[0] === oldest?.[0] ? lane.dropped : undefined;
-    const rest = newest && { ...lane, newest, oldest, dropped };
+    const goes = !newest || (dropped?.[0] === newest[0] && this.lanes.size > LANES_MAX);
+    const rest = goes ? undefined : { ...lane, newest, oldest, dropped };
     return this.#change(transaction, new Map([[laneKeyOf(lane), rest]]));
   }
 
