@@ -253,6 +253,19 @@ describe('a write that claims the former position of an event of another user', 
     const result = await world.result(server().room(TRIP).erase(chat, ofEve!));
     expect([result.isFound, result.first]).toEqual([true, undefined]);
     expect(logged()).not.toContain('name its first offset and time');
+    expect(logged()).toContain('with this unsigned position');
+  });
+
+  it('is changed by server code that names no author only with a warning', async () => {
+    const { world, server, restore, claim, events, logged } = await startWithClaim();
+    const { offset, timestampMs } = (await events())[0]!;
+    const edit = () => server().room(TRIP).edit(chat, { offset, timestampMs }, 'edited');
+    await world.result(edit());
+    expect(logged()).not.toContain('pass its `author`');
+    await restore();
+    await claim();
+    await world.result(edit());
+    expect(logged()).toContain('pass its `author`');
   });
 
   it.each([true, false])(

@@ -29,6 +29,8 @@ export interface Erased {
 
 const WAS_RESENT =
   'an erased event had been sent again after a restore: to repeat its erasure after a further restore, name its first offset and time';
+const WAS_CLAIMED =
+  'an erased event had been sent again after a restore, with this unsigned position: it can return after a further restore unless you erase the position, which may be that of another event';
 
 interface Edits {
   readonly offsets: ReadonlySet<number>;
@@ -58,8 +60,11 @@ export async function eraseEvent(
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
   }
-  const first = otherFirstPositionOf(event, named);
-  if (first) services.logger.warn(WAS_RESENT, { topic: name.topic, room, ...first });
+  const former = otherFirstPositionOf(event, named);
+  // A position that no server has signed may be that of another user's event, which a repeated erasure would take.
+  const first = former && hasSignedPosition(event, former) ? former : undefined;
+  if (former)
+    services.logger.warn(first ? WAS_RESENT : WAS_CLAIMED, { topic: name.topic, room, ...former });
   const work = async (): Promise<Erased> => ({
     ...(await eraseFound(services, log, name, event, shown !== undefined)),
     ...(first && { first }),
@@ -70,15 +75,11 @@ export async function eraseEvent(
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
 
-/**
- * Undefined unless a page has sent the event again, and the caller has named its new position. A position that no server has
- * signed may be that of another user's event, which a repeated erasure would take.
- */
+/** Undefined unless a page has sent the event again, and the caller has named its new position. */
 function otherFirstPositionOf(event: LogRecord, named: EventName): Position | undefined {
   const { firstOffset: offset, acceptedMs: timestampMs } = event;
-  if (offset === undefined || !hasSignedPosition(event, { offset, timestampMs })) return undefined;
   const isNamed = offset === named.offset && timestampMs === named.timestampMs;
-  return isNamed ? undefined : { offset, timestampMs };
+  return offset === undefined || isNamed ? undefined : { offset, timestampMs };
 }
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */

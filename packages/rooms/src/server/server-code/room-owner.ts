@@ -6,7 +6,7 @@ import { splitName } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { Admitted } from '../admission/app-writes.ts';
 import { whyPublishedTwice } from '../admission/converted-twice.ts';
-import { findEvent, type EventName } from '../admission/event-lookup.ts';
+import { findEvent, mayOnlyClaim, type EventName } from '../admission/event-lookup.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { beginInDatabases, type Remaining } from '../erasure/databases.ts';
@@ -33,6 +33,8 @@ import { selectRelated, type RelatedRequest, type RelatedRows } from '../readers
 import type { Services } from '../services.ts';
 
 const QUERY_BYTES_MAX = 64 * 2 ** 20;
+const FOLLOWS_CLAIM =
+  "server code changes an event by a position that only the event's page has claimed after a restore: pass its `author`, so that no other event can be changed";
 
 export type NamedEvent = InTopic & EventName;
 
@@ -110,6 +112,12 @@ export function roomOwner(
         request.content.isConverted &&
         (await whyPublishedTwice(services, ownTopic(app, request), request.content, event));
       if (refusal) throw new RoomError(refusal, request.room);
+      if (event && request.eventAuthor === undefined && mayOnlyClaim(event, request))
+        services.warnings.warn(FOLLOWS_CLAIM, {
+          topic: request.topic,
+          room: request.room,
+          offset: event.offset,
+        });
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     async erase(request) {
