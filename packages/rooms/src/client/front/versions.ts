@@ -89,7 +89,8 @@ export class Versions {
   }
 
   reportOlder({ name }: Versioned): void {
-    this.reportServer(`the server has an older version of ${name}: rows may be missing`);
+    // Without a connection, only a stored answer tells of a server, which may have been updated since.
+    this.reportServer(`the last server had an older version of ${name}: rows may be missing`);
   }
 
   /** As in `RoomContext`. */
