@@ -31,7 +31,7 @@ function startOfGuide(): Start {
   return createRequire(file)(file) as Start;
 }
 
-it("a page's write waits for a token with the right audience", async () => {
+it("a page's write waits for a session, and for a token with the right audience", async () => {
   const { publicKey, privateKey } = await generateKeyPair('ES256');
   const jwks = JSON.stringify({ keys: [await exportJWK(publicKey)] });
   const tokenFor = (aud: string): Promise<string> =>
@@ -39,7 +39,7 @@ it("a page's write waits for a token with the right audience", async () => {
       .setProtectedHeader({ alg: 'ES256' })
       .setExpirationTime('1h')
       .sign(privateKey);
-  let token = await tokenFor('another app');
+  let token: string | undefined;
   const code = `
     const session = { userId: 'ann' };
     ${pageCode}
@@ -48,7 +48,7 @@ it("a page's write waits for a token with the right audience", async () => {
   await using site = await serveSite({ code, resolveDir: READER });
   const server = createServer(({ url = '/' }, response) => {
     if (url === '/jwks.json') return void response.end(jwks);
-    if (url === '/token') return void response.end(token);
+    if (url === '/token') return void response.writeHead(token ? 200 : 401).end(token);
     get(site.origin + url, (file) => file.pipe(response.writeHead(file.statusCode!, file.headers)));
   });
   onTestFinished(() => void server.close());
@@ -61,7 +61,11 @@ it("a page's write waits for a token with the right audience", async () => {
   await page.goto(origin);
   const status = (field: string): Promise<unknown> =>
     page.evaluate(`globalThis.rooms?.getSnapshot().${field}`);
-  await until(async () => (await status('unauthenticated')) !== undefined);
+  await expect.poll(() => status('unauthenticated')).toContain('the session has ended');
+
+  token = await tokenFor('another app');
+  await page.evaluate('rooms.resume()');
+  await expect.poll(() => status('unauthenticated')).toMatch(/^(?!.*the session has ended)./);
   expect(await broker.room('team/7').read('messages')).toEqual([]);
 
   token = await tokenFor('chat');

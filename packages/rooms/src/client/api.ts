@@ -330,7 +330,7 @@ export interface ConnectionStatus {
   readonly user: PublicUser | undefined;
   /** Why the last connection was lost, or could not be opened. */
   readonly lastError: string | undefined;
-  /** Set while the server rejects the login. The client tries again at least every half minute. */
+  /** Set while the server rejects the login, or `credentials` throws `AuthenticationFailed`. The client tries again at least every half minute. */
   readonly unauthenticated: string | undefined;
   /** Why the client has stopped connecting. Remove the cause, and call `resume`. */
   readonly stalled: string | undefined;

@@ -22,6 +22,7 @@ export interface PageOptions {
   /**
    * Returns a token for the user of the page, for a server that requires a login. It is called again before the token
    * expires. While the server rejects the tokens, `unauthenticated` in the status has the reason, and writes wait.
+   * If the user's session has ended, throw an error with the name `AuthenticationFailed`, which has the same effect.
    */
   readonly credentials?: Credentials;
   /**
