@@ -14,14 +14,17 @@ import { until } from '../support/until.ts';
 
 const HOUR_MS = 3_600_000;
 const orders = topic('orders', { keep: 'latest' });
-const app = defineApp({
-  topics: [orders],
-  authenticate: () => undefined,
-  rooms: { team: { read: () => true } },
-});
+const appOf = (described: typeof orders) =>
+  defineApp({
+    topics: [described],
+    authenticate: () => undefined,
+    rooms: { team: { read: () => true } },
+  });
 const NARROW = { topic: orders, room: "'team'", value: "jsonb_build_object('status', status)" };
 const WIDE = { ...NARROW, value: "jsonb_build_object('status', status, 'price', price)" };
 const OTHER = { ...NARROW, value: "jsonb_build_object('status', status, 'owner', owner)" };
+const migrate = { 2: { add: { price: 0 } } };
+const WIDE_2 = { ...WIDE, topic: topic('orders', { keep: 'latest', version: 2, migrate }) };
 const ELSEWHERE = { ...NARROW, name: 'other', room: "'nowhere'", key: 'id + 1' };
 const ROLLBACK = ['has started with earlier options', 'may show again'].map((it) =>
   expect.stringContaining(it),
@@ -56,7 +59,7 @@ async function start() {
   const written: unknown[] = [];
 
   /** A preview has a log of its own. */
-  async function newServer(isPreview = false) {
+  async function newServer(isPreview = false, described = orders) {
     const log = isPreview ? await startBroker({ port: 0 }) : broker;
     if (isPreview) onTestFinished(() => log.stop());
     const own = newPool();
@@ -70,7 +73,7 @@ async function start() {
       };
       Object.assign(client, { query: observed });
     });
-    const gateway = await startGateway({ app, brokers: log.brokers });
+    const gateway = await startGateway({ app: appOf(described), brokers: log.brokers });
     const port = gateway.bridgePort();
     const clock = Object.create(port.clock, {
       monotonicMs: { value: () => port.clock.monotonicMs() + skippedMs },
@@ -145,7 +148,7 @@ async function start() {
       },
       async row(): Promise<unknown> {
         await bridge!.caughtUp();
-        return (await gateway.room('team').get(orders, '1'))?.value;
+        return (await gateway.room('team').get(described, '1'))?.value;
       },
     };
   }
@@ -156,7 +159,7 @@ async function start() {
     newServer,
     skip: (ms: number): void => void (skippedMs += ms),
     async running(options: TableOptions) {
-      const started = await newServer();
+      const started = await newServer(false, options.topic as typeof orders);
       await started.call(options);
       await started.startBridge();
       return started;
@@ -368,6 +371,29 @@ it('warns if an old server that restarts takes out a field which a new one has a
   await running(NARROW);
   expect(await next.row()).toEqual(HIDDEN);
   expect(warnings).toEqual([expect.stringContaining('lack a field of the present ones')]);
+});
+
+it('keeps a field of a later version while its server runs, although an old server restarts', async () => {
+  const { warnings, written, running, setPrice, pass } = await start();
+  await (await running(NARROW)).stop();
+  const next = await running(WIDE_2);
+  const restarted = await running(NARROW);
+  await setPrice(2);
+  await pass(120_000, next, restarted);
+  expect(written).toEqual([HIDDEN, SHOWN, { ...SHOWN, price: 2 }]);
+  expect(warnings).toEqual(ROLLBACK.slice(0, 1));
+
+  await next.stop();
+  await pass(20_000, restarted);
+  expect([await restarted.row(), warnings]).toEqual([HIDDEN, ROLLBACK]);
+});
+
+it('repeats the deploy of a later version at once, beside a server of its rollback', async () => {
+  const { running, rolledBack } = await start();
+  for (const options of [NARROW, WIDE_2]) await (await running(options)).stop();
+  const old = await rolledBack(NARROW);
+  expect(await old.row()).toEqual(HIDDEN);
+  expect(await (await running(WIDE_2)).row()).toEqual(SHOWN);
 });
 
 it('lets no restart of an old server overtake a new one whose bridge has yet to start', async () => {

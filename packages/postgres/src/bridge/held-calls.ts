@@ -2,6 +2,9 @@
  * A server that starts with earlier options may be part of a rollback, or an old one that restarts during a deploy. In the second
  * case a new server may be writing what those options must not show. So such a call is *held*: the log keeps the options that are
  * in force until a roll call (roll-call.ts) finds that no running server wants them.
+ *
+ * Options can return because a later release hides a field again. Only the version of the rows tells that from a rollback, since
+ * it never falls from one release to the next.
  */
 import type { AudienceKey } from '../tables/audience.ts';
 import { isAmong, keyOf, namedBy, showsSame } from '../tables/declarations.ts';
@@ -14,7 +17,7 @@ export interface Joined {
   /** What the log may claim. */
   readonly declaration: Declaration;
   readonly held: readonly AudienceKey[];
-  /** The calls of an earlier release that take out what a later one has added. They are not held, since a later release may hide it again. */
+  /** The calls of an earlier release that take out what a later one has added. They have the same version, and so are not held. */
   readonly narrowing: readonly AudienceKey[];
 }
 
@@ -30,7 +33,10 @@ function goesBack(called: Definition, survey: Survey): boolean {
   const present = inForce(called, survey);
   const shapes = shapesOf(survey);
   if (shown === undefined || (present && showsSame(present, called))) return false;
-  if (!mayShowMore({ definitions: present ? [present] : [] }, called, shapes)) return false;
+  if (present && called.version > present.version) return false;
+  if (!mayShowMore({ definitions: present ? [present] : [] }, called, shapes))
+    // The new servers would show the default of their migration in place of each value that is taken out.
+    return !!present && called.version < present.version && narrowsAgain(called, survey);
   // The log has yet to accept the options in force.
   if (shown.definitions.some((it) => showsSame(it, called))) return true;
   if (!hasShown(shown, called)) return false;
@@ -72,6 +78,8 @@ export function joining(
   const declaration = { ...own, synced, ended };
   // A restart that changes nothing must not overtake a new server whose bridge has yet to start.
   const atMs = claim && changesNothing(declaration, survey) ? claim.atMs + 1 : own.atMs;
-  const narrowing = own.synced.filter((it) => mayHold(it) && narrowsAgain(it, survey)).map(keyOf);
+  const narrowing = own.synced
+    .filter((it) => mayHold(it) && !held.includes(it) && narrowsAgain(it, survey))
+    .map(keyOf);
   return { declaration: { ...declaration, atMs }, held: held.map(keyOf), narrowing };
 }

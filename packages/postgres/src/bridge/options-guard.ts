@@ -38,7 +38,7 @@ const IS_CLAIMED =
 const AWAITS_CLAIM =
   'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
 const IS_HELD =
-  'this server has started with earlier options that may show what the present ones hide: they hold when no running server has wanted the present ones for 10 s';
+  'this server has started with earlier options that may show what the present ones hide, or lack a field of a later version: they hold when no running server has wanted the present ones for 10 s';
 const NARROWS =
   'this server has started with earlier options that lack a field of the present ones: they hold at once. If it is an old server that has restarted during a deploy, restart a new one after it has gone';
 

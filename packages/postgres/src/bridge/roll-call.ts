@@ -44,6 +44,8 @@ interface Stance extends AudienceKey {
   readonly returnMs?: number | undefined;
   /** For how long the question may stay before it is a problem, unless that is `REPORT_MS`. */
   readonly reportMs?: number;
+  /** Set if it is about the version of the accepted rows, and not about a call. */
+  readonly isOfVersion?: true;
 }
 
 interface Wait {
@@ -174,7 +176,9 @@ export class RollCall {
       const isAsked = Object.hasOwn(asked, question);
       if (stance?.problem === undefined) {
         this.#heldCalls.delete(question);
-        const isInForce = stances.every((it) => !isSameAudience(it, held) || !it.problem);
+        const isInForce = stances.every(
+          (it) => !isSameAudience(it, held) || !it.problem || it.isOfVersion,
+        );
         if (isInForce) this.#port.logger.warn(ROLLED_BACK, { topic, table: held.table_name });
       } else if (stance.returnMs === undefined) held.state = 'answered';
       else if (held.state === 'new' && isAsked) held.state = 'asked';
@@ -225,9 +229,9 @@ export class RollCall {
       wanted === undefined ||
       (shapes.has(wanted.table_name) &&
         !mayShowMore({ definitions: claim.synced }, wanted, shapes));
-    if (mayReturn) return { ...about, returnMs: RETURN_MS, problem: WILL_RETURN };
     const isHeld = this.#heldCalls.has(about.question);
-    if (isAmong(survey.own?.unadopted ?? [], audience))
+    if (mayReturn && !isHeld) return { ...about, returnMs: RETURN_MS, problem: WILL_RETURN };
+    if (!mayReturn && isAmong(survey.own?.unadopted ?? [], audience))
       return { ...about, problem: ONLY_MIGRATED, reportMs: isHeld ? REPORT_MS : DEPLOY_MS };
     if (isHeld) return { ...about, returnMs: REPORT_MS, problem: WILL_RETURN, reportMs: RETURN_MS };
     return { ...about, problem: CANNOT_RETURN };
@@ -242,7 +246,12 @@ export class RollCall {
       version > (table.version ?? 1)
         ? `its rows have version ${version}, which no running server has: finish the deploy, set the earlier options again, or end the audience`
         : undefined;
-    return { ...keyOf(definition), question: questionOfVersion(definition), problem };
+    return {
+      ...keyOf(definition),
+      question: questionOfVersion(definition),
+      problem,
+      isOfVersion: true,
+    };
   }
 
   #nextDeclaration(topic: string, claims: Claims): Declaration | undefined {
