@@ -396,6 +396,32 @@ it('repeats the deploy of a later version at once, beside a server of its rollba
   expect(await (await running(WIDE_2)).row()).toEqual(SHOWN);
 });
 
+it('does not pause for an old server that lacks a field of a later version, and stops before its bridge', async () => {
+  const { newServer, running, setPrice, hasStored } = await start();
+  await (await running(NARROW)).stop();
+  const next = await running(WIDE_2);
+  await (await newServer()).call(NARROW);
+  await next.judge();
+  await expect.poll(() => hasStored(WIDE_2)).toBe(true);
+  await setPrice(2);
+  expect(await next.row()).toEqual({ ...SHOWN, price: 2 });
+});
+
+it.each(['a hotfix', 'a migration'])(
+  'keeps hidden what %s of an earlier version has hidden, although a server of the later one restarts',
+  async (what) => {
+    const { written, running, migrate, setPrice } = await start();
+    await (await running(what === 'a hotfix' ? WIDE : NARROW)).stop();
+    const later = await running(WIDE_2);
+    if (what === 'a hotfix') await running(NARROW);
+    else await migrate(NARROW);
+    await later.caughtUp();
+    await running(WIDE_2);
+    await setPrice(2);
+    expect(written.at(-1)).toEqual(HIDDEN);
+  },
+);
+
 it('lets no restart of an old server overtake a new one whose bridge has yet to start', async () => {
   const { newServer, running, backdate } = await start();
   const old = await running(WIDE);

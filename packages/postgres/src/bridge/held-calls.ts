@@ -4,13 +4,13 @@
  * in force until a roll call (roll-call.ts) finds that no running server wants them.
  *
  * Options can return because a later release hides a field again. Only the version of the rows tells that from a rollback, since
- * it never falls from one release to the next.
+ * such a release does not return to an earlier version.
  */
 import type { AudienceKey } from '../tables/audience.ts';
 import { isAmong, keyOf, namedBy, showsSame } from '../tables/declarations.ts';
 import type { Declaration, Definition } from '../tables/declarations.ts';
 import { definitionOf } from './accepted-options.ts';
-import { entryOf, shapesOf, type Survey } from './claims.ts';
+import { entryOf, seniorsOf, shapesOf, type Survey } from './claims.ts';
 import { cameBefore, hasShown, mayShowMore } from './history.ts';
 
 export interface Joined {
@@ -28,15 +28,40 @@ function inForce(audience: AudienceKey, survey: Survey): Definition | undefined 
   return definitionOf(entryOf(survey.own?.accepted, audience.topic)?.definitions ?? [], audience);
 }
 
+/** Whether servers have gone back from the version of this call. A hotfix or a migration may hide something on purpose. */
+function repeatsLaterVersion(called: Definition, survey: Survey): boolean {
+  const shown = entryOf(survey.own?.accepted, called.topic);
+  const present = inForce(called, survey);
+  if (shown === undefined || present === undefined) return false;
+  return (
+    called.version > present.version &&
+    hasShown(shown, present) &&
+    cameBefore(shown, present, called) &&
+    !isAmong(survey.own?.unadopted ?? [], called)
+  );
+}
+
+/**
+ * With such options, the new servers would show the default of their migration in place of each value that is taken out. A log
+ * with a senior must claim them all the same, so that the senior can put its own back.
+ */
+export function lacksFieldOfLaterVersion(called: Definition, survey: Survey): boolean {
+  const present = inForce(called, survey);
+  if (present === undefined || called.version >= present.version) return false;
+  return (
+    narrowsAgain(called, survey) &&
+    seniorsOf(survey, survey.own!.sinceMs, called.topic).length === 0
+  );
+}
+
 function goesBack(called: Definition, survey: Survey): boolean {
   const shown = entryOf(survey.own?.accepted, called.topic);
   const present = inForce(called, survey);
   const shapes = shapesOf(survey);
   if (shown === undefined || (present && showsSame(present, called))) return false;
-  if (present && called.version > present.version) return false;
+  if (repeatsLaterVersion(called, survey)) return false;
   if (!mayShowMore({ definitions: present ? [present] : [] }, called, shapes))
-    // The new servers would show the default of their migration in place of each value that is taken out.
-    return !!present && called.version < present.version && narrowsAgain(called, survey);
+    return lacksFieldOfLaterVersion(called, survey);
   // The log has yet to accept the options in force.
   if (shown.definitions.some((it) => showsSame(it, called))) return true;
   if (!hasShown(shown, called)) return false;

@@ -25,7 +25,7 @@ import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options
 import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
 import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
-import { joining } from './held-calls.ts';
+import { joining, lacksFieldOfLaterVersion } from './held-calls.ts';
 import { stillUnadopted, withHidingMigrations } from './hiding-migrations.ts';
 import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
 import { RollCall, type Unwanted } from './roll-call.ts';
@@ -295,8 +295,15 @@ export class OptionsGuard {
       stored !== undefined &&
       this.rollCall.isHeld(stored) &&
       own.some((it) => showsSame(it, stored));
+    // Its server's claim would keep the present options, and that server may stop before it has put them back.
+    const willBeHeld = ({ stored, cause }: Deviation): boolean =>
+      cause === 'unclaimed' &&
+      stored !== undefined &&
+      !stored.isOfMigration &&
+      isAmong(own, stored) &&
+      lacksFieldOfLaterVersion(stored, survey);
     const audiences = deviations
-      .filter((it) => mayReveal(it, survey) && !isOwnHeldCall(it))
+      .filter((it) => mayReveal(it, survey) && !isOwnHeldCall(it) && !willBeHeld(it))
       .map(keyOf);
     if (audiences.length === 0 || this.#ofSeniors.get(topic) === textOfStored(survey, topic))
       return false;
