@@ -270,7 +270,9 @@ export class Backlog {
     const isClosed = (): boolean => this.#awaited === 'closed';
     this.#awaited = 'end';
     while (this.isBusy) {
-      await changes.pause(PING_PAUSE_MS);
+      // A connection that ends before the pong leaves its lanes undone for the next one, so the ping must not be late.
+      const untilQuietMs = this.#isQuiet ? Infinity : this.#endMs - clock.monotonicMs() + 1;
+      await changes.pause(Math.min(PING_PAUSE_MS, untilQuietMs));
       if (isClosed()) return;
       const waitedMs = clock.monotonicMs() - (this.#repairs?.sinceMs ?? Infinity);
       if (waitedMs > REPAIR_WAIT_MS_MAX) this.#beginRepairs();
