@@ -77,7 +77,9 @@ export class Device {
   /** Whether rows of its user have been erased. */
   wasErased = false;
   /** The earlier client keeps the receipts of erased writes, and may take them for lost at each later restore. */
-  lossReportsMax = 0;
+  restoresAfterErasure = 0;
+  /** Each of them hears of such a loss. That includes the closed tabs, whose fronts go on. */
+  tabCount = 0;
   /** After a restore, the server refuses the earlier client's writes until a connection has outlasted its backlog. */
   isInDoubt = false;
   /** The rows of the writes that it had received before a restore lost them, until it is online again. */
@@ -101,6 +103,7 @@ export class Device {
       this.page.crash();
     }
     this.front = this.page.front();
+    this.tabCount++;
     await this.page.lead();
     const room = (this.room = this.front.room(ROOM));
     this.front.onRefused(() => {});

@@ -86,7 +86,7 @@ export function expectPage(device: Device): string[][] {
   const { errors } = device.page;
   const excused = errors
     .filter(({ errorName }) => errorName === 'RecordsLost')
-    .slice(0, device.lossReportsMax);
+    .slice(0, device.restoresAfterErasure * device.tabCount);
   expect(errors.filter((it) => !excused.includes(it)).map(String), `for ${who}`).toEqual([]);
   if (device.hasAll)
     expect(

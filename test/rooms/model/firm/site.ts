@@ -140,7 +140,7 @@ export class Site {
       await this.#closeServers();
       this.firm = firm;
       for (const device of this.devices)
-        if (device.isEarlier && device.wasErased) device.lossReportsMax++;
+        if (device.isEarlier && device.wasErased) device.restoresAfterErasure++;
       for (const device of this.devices) device.isInDoubt = device.isEarlier;
       for (const { past, undone } of this.devices)
         for (const state of past) if (!kept.has(state)) undone.add(state);
