@@ -388,12 +388,40 @@ it('keeps a field of a later version while its server runs, although an old serv
   expect([await restarted.row(), warnings]).toEqual([HIDDEN, ROLLBACK]);
 });
 
-it('repeats the deploy of a later version at once, beside a server of its rollback', async () => {
-  const { running, rolledBack } = await start();
+it('repeats the deploy of a later version at once and warns, beside a server of its rollback', async () => {
+  const { warnings, running, rolledBack } = await start();
   for (const options of [NARROW, WIDE_2]) await (await running(options)).stop();
   const old = await rolledBack(NARROW);
   expect(await old.row()).toEqual(HIDDEN);
+  expect(warnings).toEqual(ROLLBACK);
   expect(await (await running(WIDE_2)).row()).toEqual(SHOWN);
+  expect(warnings).toEqual([...ROLLBACK, expect.stringContaining('that was rolled back')]);
+});
+
+it('keeps hidden what a release of the same version has taken out after a rollback, although a stale server starts', async () => {
+  const { written, running, rolledBack, setPrice } = await start();
+  for (const options of [NARROW, WIDE_2]) await (await running(options)).stop();
+  await (await rolledBack(NARROW)).stop();
+  await (await running(WIDE_2)).stop();
+  await running({ ...NARROW, topic: WIDE_2.topic });
+  await running(WIDE_2);
+  await setPrice(2);
+  expect(written.at(-1)).toEqual(HIDDEN);
+});
+
+it('does not pause production for a preview that has restarted with an earlier version', async () => {
+  const { newServer, running, setPrice, hasStored } = await start();
+  const old = await running(NARROW);
+  const preview = await newServer(true);
+  await preview.call(NARROW);
+  await preview.startBridge();
+  await old.stop();
+  const next = await running(WIDE_2);
+  await preview.call(NARROW);
+  preview.caughtUp().catch(() => {});
+  await expect.poll(() => hasStored(WIDE_2)).toBe(true);
+  await setPrice(2);
+  expect(await next.row()).toEqual({ ...SHOWN, price: 2 });
 });
 
 it('does not pause for an old server that lacks a field of a later version, and stops before its bridge', async () => {

@@ -17,8 +17,10 @@ export interface Joined {
   /** What the log may claim. */
   readonly declaration: Declaration;
   readonly held: readonly AudienceKey[];
-  /** The calls of an earlier release that take out what a later one has added. They have the same version, and so are not held. */
+  /** The calls of an earlier release that take out what a later one has added, and are not held: they have the same version, or the log has a senior. */
   readonly narrowing: readonly AudienceKey[];
+  /** The calls that return to a later version, and show what its rollback had taken out. */
+  readonly widening: readonly AudienceKey[];
 }
 
 /** Undefined if the audience is ended. */
@@ -82,6 +84,14 @@ function narrowsAgain(called: Definition, survey: Survey): boolean {
   );
 }
 
+function widensAgain(called: Definition, survey: Survey): boolean {
+  return (
+    repeatsLaterVersion(called, survey) &&
+    hasShown(entryOf(survey.own!.accepted, called.topic)!, called) &&
+    mayShowMore({ definitions: [inForce(called, survey)!] }, called, shapesOf(survey))
+  );
+}
+
 function changesNothing({ synced, ended }: Declaration, survey: Survey): boolean {
   const isInForce = (called: Definition): boolean => {
     const present = inForce(called, survey);
@@ -103,8 +113,11 @@ export function joining(
   const declaration = { ...own, synced, ended };
   // A restart that changes nothing must not overtake a new server whose bridge has yet to start.
   const atMs = claim && changesNothing(declaration, survey) ? claim.atMs + 1 : own.atMs;
-  const narrowing = own.synced
-    .filter((it) => mayHold(it) && !held.includes(it) && narrowsAgain(it, survey))
-    .map(keyOf);
-  return { declaration: { ...declaration, atMs }, held: held.map(keyOf), narrowing };
+  const atOnce = own.synced.filter((it) => mayHold(it) && !held.includes(it));
+  return {
+    declaration: { ...declaration, atMs },
+    held: held.map(keyOf),
+    narrowing: atOnce.filter((it) => narrowsAgain(it, survey)).map(keyOf),
+    widening: atOnce.filter((it) => widensAgain(it, survey)).map(keyOf),
+  };
 }

@@ -41,6 +41,8 @@ const IS_HELD =
   'this server has started with earlier options that may show what the present ones hide, or lack a field of a later version: they hold when no running server has wanted the present ones for 10 s';
 const NARROWS =
   'this server has started with earlier options that lack a field of the present ones: they hold at once. If it is an old server that has restarted during a deploy, restart a new one after it has gone';
+const WIDENS =
+  'this server has started with the options of a later version that was rolled back: they hold at once, and show again what the rollback had taken out. If that must stay hidden, deploy this version without it';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -354,10 +356,11 @@ export class OptionsGuard {
   ): Declaration {
     const called = withEarlierCalls(own, claim, storedOf(survey, topic));
     const mayHold = (it: Definition): boolean => this.#declarations.isStartingWith(it);
-    const { declaration, held, narrowing } = joining(called, claim, survey, mayHold);
+    const { declaration, held, narrowing, widening } = joining(called, claim, survey, mayHold);
     this.rollCall.addHeldCalls(declaration, held);
     if (held.length > 0) this.#logger.warn(IS_HELD, { topic, tables: tablesOf(held) });
     if (narrowing.length > 0) this.#logger.warn(NARROWS, { topic, tables: tablesOf(narrowing) });
+    if (widening.length > 0) this.#logger.warn(WIDENS, { topic, tables: tablesOf(widening) });
     return declaration;
   }
 

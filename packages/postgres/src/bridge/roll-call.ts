@@ -26,7 +26,7 @@ const ABANDONED =
 const WILL_RETURN = `${ABANDONED}: this server returns to its own within a minute`;
 const CANNOT_RETURN = `${ABANDONED}. Those of this server may show what the later ones hide, so it does not return to them: restart a server with the options that you want`;
 const ROLLED_BACK =
-  'no running server wants the later options of a table any more: the rooms follow the earlier ones of this server, and may show again what was hidden';
+  'no running server wants the later options of a table any more: the rooms follow the earlier ones of this server, which lack any field that the later ones had added, and may show again what those had hidden';
 const ONLY_MIGRATED =
   'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, or apply the earlier options as a migration';
 
