@@ -4,7 +4,7 @@ import { KEPT_LANES } from './format.ts';
 import { KeptWrites } from './kept-writes.ts';
 import { MemoryStorage } from './memory-storage.ts';
 
-it('keeps the receipts of at most 1,000 denied rooms', async () => {
+it('keeps the receipts of the latest 1,000 denied rooms', async () => {
   const storage = new MemoryStorage();
   const kept = new KeptWrites([], 1_000_000);
   const review = { type: 'reviewed', id: 1, gone: [], edited: [], voidUpToMs: DENIED_MS } as const;
@@ -18,4 +18,5 @@ it('keeps the receipts of at most 1,000 denied rooms', async () => {
   }
   const stored = await storage.transact('read', (all) => all.list(KEPT_LANES));
   expect([kept.lanes.size, stored.length]).toEqual([1000, 1000]);
+  expect([9, 10, 1009].map((n) => kept.lanes.has(`room ${n}|chat`))).toEqual([false, true, true]);
 });

@@ -11,7 +11,7 @@ import type { StorageTransaction } from './storage.ts';
 
 /** What a write costs besides its body. It limits their number. */
 const WRITE_BYTES = 200;
-/** With more, a lane goes with its last write. */
+/** With more, a lane goes with its last write. If a denial has taken that write, an older lane without writes goes instead. */
 const LANES_MAX = 1_000;
 /** So many writes expire in one transaction, which keeps new ones waiting. */
 const EXPIRED_MAX = 500;
@@ -25,6 +25,7 @@ type LaneChanges = Map<string, KeptLane | undefined>;
 const bytesOf = ({ body }: Pick<KeptWrite, 'body'>): number => WRITE_BYTES + body!.length;
 const headOf = async (transaction: StorageTransaction): Promise<KeptHead> =>
   ((await transaction.get(KEPT_HEAD, 0)) as KeptHead | undefined) ?? EMPTY;
+const isEmpty = ({ dropped, newest }: KeptLane): boolean => dropped?.[0] === newest[0];
 
 /** A denial takes the lane's writes, but leaves the newest receipt, so that a later loss is reported. */
 export const afterDenial = (lane: KeptLane): { lane: KeptLane; left: Receipt[] } => ({
@@ -33,8 +34,8 @@ export const afterDenial = (lane: KeptLane): { lane: KeptLane; left: Receipt[] }
 });
 
 /** Whether the server's `voidUpToMs` takes anything from the lane. */
-export const isVoided = ({ oldest, newest, dropped }: KeptLane, voidUpToMs: number): boolean =>
-  voidUpToMs === DENIED_MS ? dropped?.[0] !== newest[0] : voidUpToMs >= oldest[2];
+export const isVoided = (lane: KeptLane, voidUpToMs: number): boolean =>
+  voidUpToMs === DENIED_MS ? !isEmpty(lane) : voidUpToMs >= lane.oldest[2];
 
 export class KeptWrites {
   /** By `laneKeyOf`. */
@@ -163,9 +164,19 @@ export class KeptWrites {
     transaction.put(KEPT_HEAD, 0, { ...head, bytes });
     const [newest, oldest] = [left[0], left.at(-1)!];
     const dropped = lane.dropped?.[0] === oldest?.[0] ? lane.dropped : undefined;
-    const goes = !newest || (dropped?.[0] === newest[0] && this.lanes.size > LANES_MAX);
-    const rest = goes ? undefined : { ...lane, newest, oldest, dropped };
-    return this.#change(transaction, new Map([[laneKeyOf(lane), rest]]));
+    const rest = newest && { ...lane, newest, oldest, dropped };
+    const changes: LaneChanges = new Map([[laneKeyOf(lane), rest]]);
+    if (rest && isEmpty(rest) && this.lanes.size > LANES_MAX)
+      changes.set(laneKeyOf(this.#oldestEmpty(rest)), undefined);
+    return this.#change(transaction, changes);
+  }
+
+  /** A restore loses the newest writes, so the receipt of this lane is the least likely to be needed. */
+  #oldestEmpty(emptied: KeptLane): KeptLane {
+    let oldest = emptied;
+    for (const lane of this.lanes.values())
+      if (isEmpty(lane) && lane.keptAtMs < oldest.keptAtMs) oldest = lane;
+    return oldest;
   }
 
   #changesOf(
