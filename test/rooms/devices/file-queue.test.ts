@@ -285,10 +285,17 @@ describe.each(['a draft', 'an uploaded file'])(
       expect([server.statuses.get(file.key), ann.errors]).toEqual(['ready', []]);
     });
 
+    it('is reported once if a flush ends without it', async () => {
+      await called();
+      for (let n = 0; n < 2; n++) await Promise.all([ann.files.flush(), server.pass(1)]);
+      expect(ann.errors).toMatchObject([{ errorName: 'FileAwaitsRow' }]);
+    });
+
     it.each([{ isUnused: false }, { isOutside: false }])('does not with %j', async (fields) => {
       await called(fields);
-      await server.pass(70);
+      await Promise.all([ann.files.flush(), server.pass(70)]);
       expect(await countUnsentFiles(ann.storage)).toEqual({ pending: 0, refused: 0 });
+      expect(ann.errors).toEqual([]);
     });
   },
 );

@@ -176,9 +176,12 @@ export class DeviceFiles implements FilesPart {
       onFailure,
       step: async (signal) => {
         await this.#until(() => isOnline() || entriesIn('draft').length === 0, { signal });
-        const orphans = isOnline() ? entriesIn('orphaned') : [];
-        await this.#drafts.check([...entriesIn('draft'), ...orphans], signal);
+        // This can turn a cached file into a draft.
         await this.#review.confirmOwn(signal, room);
+        const asked = [...entriesIn('draft'), ...(isOnline() ? entriesIn('orphaned') : [])];
+        const answers = await this.#drafts.check(asked, signal);
+        const isDraft = ({ state }: Entry): boolean => state === 'draft';
+        this.#drafts.reportAwaited(await this.#review.awaitedAmong(asked, answers, isDraft));
         isChecked = true;
         this.#waiting.check();
       },

@@ -3,6 +3,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import type { FileStatus } from '../../files/protocol.ts';
 import type { FilesContext } from './context.ts';
 import type { EntryEvent } from './entry.machine.ts';
+import { fileError } from './failures.ts';
 import { lacksRecord, type Entry } from './format.ts';
 import { idsInDatabaseCalls, idsInWrites } from './mentions.ts';
 import { askStatus, type Answer, type Question, type StatusWatch } from './status-watch.ts';
@@ -17,12 +18,16 @@ export const EVENT_OF_STATUS: Readonly<Record<FileStatus, EntryEvent>> = {
 
 /** It matters only if the app's backend writes a reference that no tab gets. */
 const INTERVAL_MS_MAX = 5 * 60_000;
+const AWAITS_ROW =
+  'flush() does not wait for its upload, because no row refers to it yet. If Postgres has such a row, the upload begins when that reaches the room';
 
 export class Drafts {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
   /** By path. Only the leading tab asks. */
   readonly #drafts = new Map<string, Question>();
+  /** The paths of the drafts that `reportAwaited` has reported. */
+  readonly #reported = new Set<string>();
 
   constructor(context: FilesContext, watch: StatusWatch) {
     this.#context = context;
@@ -45,7 +50,7 @@ export class Drafts {
     if (earlier) this.#watch.forget(earlier);
     this.#drafts.delete(path);
     const entry = catalog.get(path);
-    if (!entry || !lacksRecord(entry)) return;
+    if (!entry || !lacksRecord(entry)) return void this.#reported.delete(path);
     const question: Question = {
       file: entry,
       intervalMsMax: INTERVAL_MS_MAX,
@@ -78,6 +83,15 @@ export class Drafts {
     for (const [at, entry] of drafts.entries())
       await this.#context.catalog.send(entry, EVENT_OF_STATUS[answers[at]!.status]);
     return answers;
+  }
+
+  /** A flush ends without these drafts. It cannot wait for their rows, because the database may have none. */
+  reportAwaited(drafts: Iterable<Entry>): void {
+    for (const draft of drafts) {
+      if (this.#reported.has(draft.path)) continue;
+      this.#reported.add(draft.path);
+      this.#context.report(fileError(draft, 'FileAwaitsRow', AWAITS_ROW));
+    }
   }
 
   /** Resolves with false if the file stays, because a write or a record may need its bytes. */

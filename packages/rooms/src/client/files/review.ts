@@ -206,7 +206,7 @@ export class Review {
     const { catalog } = this.#context;
     const answers = await askStatus(this.#context, entries, signal);
     const ownUnknown: Entry[] = [];
-    const awaited = await this.#awaitedAmong(entries, answers, ({ state }) => state === 'cached');
+    const awaited = await this.awaitedAmong(entries, answers, ({ state }) => state === 'cached');
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       throwIfAborted(signal);
@@ -232,7 +232,7 @@ export class Review {
    * Finds the files of which the room has no trace, but whose rows a database may still deliver. The device has either
    * sent the reference in a call, or has known a record that the log has lost.
    */
-  async #awaitedAmong(
+  async awaitedAmong(
     entries: readonly Entry[],
     answers: readonly Answer[],
     isCandidate: (entry: Entry) => boolean,
@@ -298,7 +298,7 @@ export class Review {
     const answers = await askStatus(this.#context, entries, signal);
     const wasWritten = (entry: Entry): boolean =>
       hadRecord(entry) || !!everWritten?.has(entry.ref.id);
-    const awaited = await this.#awaitedAmong(entries, answers, wasWritten);
+    const awaited = await this.awaitedAmong(entries, answers, wasWritten);
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;
       if (status !== 'unknown') await catalog.send(entry, EVENT_OF_STATUS[status]);
