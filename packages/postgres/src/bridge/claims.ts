@@ -134,3 +134,6 @@ export async function publish(
   const updating = rows.updating(`report = ${json(claims)}`, isUnchanged);
   return (await rows.sql.run(bookkeeping(`${updating} returning 'true' as answer`))).length > 0;
 }
+
+export const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
+  stored.filter((it) => it.topic === topic);

@@ -13,20 +13,20 @@ import type { Clock, Logger } from '@odradek/ports';
 import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
 import { NOT_NOW } from '../schema/copies.ts';
-import type { AudienceKey } from '../tables/audience.ts';
-import { differencesOf, isAmong, isSameAudience, showsSame } from '../tables/declarations.ts';
+import { tablesOf, type AudienceKey } from '../tables/audience.ts';
+import { differencesOf, isAmong, showsSame } from '../tables/declarations.ts';
 import { keyOf, textOf, withDeclared } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import type { StoredDefinition } from '../tables/declarations.ts';
 import { isLasting, stateOf } from '../tables/session.ts';
 import { restoreAudiences } from '../tables/sync-table.ts';
-import { UNCLAIMED_MS, acceptedOf, accepting } from './accepted-options.ts';
-import { judgeChange, judgeRemoval, withoutLateClaims } from './accepted-options.ts';
-import { readMemory, writeMemory, type Case, type Memory } from './accepted-options.ts';
-import { entryOf, lockDeclaration, publish, seniorsOf, surveyOf } from './claims.ts';
+import { UNCLAIMED_MS, acceptedOf, accepting, withoutLateClaims } from './accepted-options.ts';
+import { readMemory, writeMemory, type Memory } from './accepted-options.ts';
+import { entryOf, lockDeclaration, publish, seniorsOf, storedOf, surveyOf } from './claims.ts';
 import type { Claims, OwnRows, Survey } from './claims.ts';
-import { joining, lacksFieldOfLaterVersion } from './held-calls.ts';
-import { stillUnadopted, withHidingMigrations } from './hiding-migrations.ts';
+import { lacksFieldOfLaterVersion } from './held-calls.ts';
+import { judgeTopic, wants, type Judgement } from './judgement.ts';
+import { OwnClaims } from './own-claims.ts';
 import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
 import { RollCall, type Unwanted } from './roll-call.ts';
 
@@ -37,12 +37,6 @@ const IS_CLAIMED =
   'an older log of this database runs with other options for it: give this server a database of its own, or stop the other. A log that was killed, or that a recent dump has brought back, counts as running for up to 150 s';
 const AWAITS_CLAIM =
   'a program has set other options that may hide something, and has started no bridge. The earlier options could reveal that, so the topic pauses until it starts one. If it will not, restart a server that calls syncTable with the options that you want, or apply the result of db.sql.syncTable as a migration';
-const IS_HELD =
-  'this server has started with earlier options that may show what the present ones hide, or lack a field of a later version: they hold when no running server has wanted the present ones for 10 s';
-const NARROWS =
-  'this server has started with earlier options that lack a field of the present ones: they hold at once. If it is an old server that has restarted during a deploy, restart a new one after it has gone';
-const WIDENS =
-  'this server has started with the options of a later version that was rolled back: they hold at once, and show again what the rollback had taken out. If that must stay hidden, deploy this version without it';
 
 /** What the guard needs of `Cursors`, which holds it. */
 interface OwnCursors extends OwnRows {
@@ -60,27 +54,12 @@ interface Dispute {
   readonly wait?: { readonly options: string; readonly sinceMs: number };
 }
 
-/** What a log makes of the stored audiences of a topic. */
-interface Judgement {
-  readonly wanted: readonly Definition[];
-  /** The changes among these that no log has claimed. A removal has no time. */
-  readonly unclaimed: readonly (AudienceKey & Pick<Definition, 'setAtMs'>)[];
-  /** Why the other changes do not count, unless a declaration is the reason. */
-  readonly reasons: readonly string[];
-}
-
 /** A judgement by which the stored options have to change. */
 interface Refusal extends Judgement {
   readonly deviations: readonly Deviation[];
   /** The declaration that the log had published. */
   readonly claim: Declaration | undefined;
 }
-
-const storedOf = ({ stored }: Survey, topic: string): StoredDefinition[] =>
-  stored.filter((it) => it.topic === topic);
-
-const tablesOf = (audiences: readonly AudienceKey[]): string =>
-  audiences.map((it) => it.table_name).join();
 
 const textOfStored = (survey: Survey, topic: string): string =>
   storedOf(survey, topic).map(textOf).sort().join();
@@ -89,6 +68,7 @@ export class OptionsGuard {
   readonly rollCall: RollCall;
   readonly #declarations: Declarations;
   readonly #logger: Logger;
+  readonly #ownClaims: OwnClaims;
   readonly #putBacks: PutBacks;
   readonly #disputes = new Map<string, Dispute>();
   /** The stored options of the disputed topics that a senior log has wanted. If that has removed an audience, nothing else shows who it was. */
@@ -103,6 +83,7 @@ export class OptionsGuard {
     this.rollCall = new RollCall(declarations, port);
     this.#declarations = declarations;
     this.#logger = port.logger;
+    this.#ownClaims = new OwnClaims(declarations, this.rollCall, port.logger);
     this.#putBacks = new PutBacks(port);
   }
 
@@ -176,7 +157,7 @@ export class OptionsGuard {
     if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
 
     this.#putBacks.review(survey);
-    const claims = this.#claimsWithDeclarations(survey, topics);
+    const claims = this.#ownClaims.withDeclarations(survey, topics);
     const afterRollCall = claims === survey.own && this.rollCall.hold(claims, survey, topics);
     if (afterRollCall) {
       await publish(cursors, survey.own, afterRollCall);
@@ -206,7 +187,7 @@ export class OptionsGuard {
       const memory = this.#memories.get(topic);
       // A log takes what it finds when it first follows a topic.
       const judgement = memory
-        ? this.#judge({ topic, memory, survey, sinceMs: claims.sinceMs })
+        ? judgeTopic({ topic, memory, survey, sinceMs: claims.sinceMs }, declarations.get(topic))
         : { wanted: withDeclared(stored, declarations.get(topic)), unclaimed: [], reasons: [] };
       const { wanted, unclaimed } = judgement;
       if (differencesOf(wanted, stored)) refused.set(topic, judgement);
@@ -326,71 +307,6 @@ export class OptionsGuard {
     return nowMs - wait.sinceMs;
   }
 
-  /** Also makes this process take over the declarations of a later server of its log, or of a later migration. */
-  #claimsWithDeclarations(survey: Survey, topics: readonly string[]): Claims {
-    const claims = survey.own ?? { sinceMs: survey.nowMs, topics: {} };
-    const changed: [string, Declaration][] = [];
-    let { unadopted = [] } = claims;
-    for (const topic of topics) {
-      const own = this.#declarations.get(topic);
-      const claim = entryOf(claims.topics, topic);
-      if (own === undefined) continue;
-      const isPublished = claim !== undefined && claim.atMs >= own.atMs;
-      if (isPublished) this.#declarations.onClaimed(topic);
-      const called = isPublished ? claim : this.#joining(topic, own, claim, survey);
-      const migrating = withHidingMigrations(called, survey);
-      const latest = migrating.declaration;
-      unadopted = stillUnadopted(unadopted, migrating, this.#declarations.ownOf(topic)!);
-      if (latest !== claim) changed.push([topic, latest]);
-      if (JSON.stringify(latest) !== JSON.stringify(own)) this.#declarations.set(topic, latest);
-    }
-    if (changed.length === 0 && unadopted.length === (claims.unadopted?.length ?? 0)) return claims;
-    return { ...claims, topics: { ...claims.topics, ...Object.fromEntries(changed) }, unadopted };
-  }
-
-  #joining(
-    topic: string,
-    own: Declaration,
-    claim: Declaration | undefined,
-    survey: Survey,
-  ): Declaration {
-    const called = withEarlierCalls(own, claim, storedOf(survey, topic));
-    const mayHold = (it: Definition): boolean => this.#declarations.isStartingWith(it);
-    const { declaration, held, narrowing, widening } = joining(called, claim, survey, mayHold);
-    this.rollCall.addHeldCalls(declaration, held);
-    if (held.length > 0) this.#logger.warn(IS_HELD, { topic, tables: tablesOf(held) });
-    if (narrowing.length > 0) this.#logger.warn(NARROWS, { topic, tables: tablesOf(narrowing) });
-    if (widening.length > 0) this.#logger.warn(WIDENS, { topic, tables: tablesOf(widening) });
-    return declaration;
-  }
-
-  #judge(it: Case): Judgement {
-    const { topic, memory, survey } = it;
-    const stored = storedOf(survey, topic);
-    const declaration = this.#declarations.get(topic);
-    const named = [...(declaration?.synced ?? []), ...(declaration?.ended ?? [])];
-    const kept: Definition[] = [];
-    const unclaimed: Judgement['unclaimed'][number][] = [];
-    const reasons: string[] = [];
-    for (const one of stored.filter((each) => !isAmong(named, each))) {
-      const earlier = memory.definitions.find((each) => isSameAudience(each, one));
-      const verdict = earlier && showsSame(earlier, one) ? 'counts' : judgeChange(it, one);
-      if (verdict === 'unclaimed') unclaimed.push(one);
-      if (typeof verdict === 'object') reasons.push(verdict.refused);
-      const shown = typeof verdict === 'object' ? earlier : one;
-      if (shown) kept.push(shown);
-    }
-    const counting = withDeclared(kept, declaration);
-    for (const one of memory.definitions.filter((each) => !isAmong([...named, ...stored], each))) {
-      const verdict = judgeRemoval(it, one, stored, counting);
-      if (verdict === 'unclaimed') unclaimed.push({ ...one, setAtMs: null });
-      if (typeof verdict !== 'object') continue;
-      reasons.push(verdict.refused);
-      kept.push(one);
-    }
-    return { wanted: withDeclared(kept, declaration), unclaimed, reasons };
-  }
-
   /** Warns when the wait is over. */
   #waitsForClaim(
     { port }: OwnCursors,
@@ -473,30 +389,4 @@ export class OptionsGuard {
       });
     this.#disputes.set(topic, dispute);
   }
-}
-
-/** Whether a log agrees with what the database has for a topic. */
-function wants(log: Claims, topic: string, survey: Survey): boolean {
-  const stored = storedOf(survey, topic);
-  const accepted = entryOf(log.accepted, topic)?.definitions;
-  const declaration = entryOf(log.topics, topic);
-  const candidates = accepted
-    ? [accepted, withDeclared(accepted, declaration)]
-    : [withDeclared(stored, declaration)];
-  return candidates.some((wanted) => differencesOf(wanted, stored) === undefined);
-}
-
-/** A call that has found its options stored already keeps the time of the log's call that has stored them. */
-function withEarlierCalls(
-  own: Declaration,
-  claim: Declaration | undefined,
-  stored: readonly StoredDefinition[],
-): Declaration {
-  const inForce = (claim?.synced ?? []).filter((said) =>
-    stored.some((it) => showsSame(it, said) && it.setAtMs === said.setAtMs),
-  );
-  return {
-    ...own,
-    synced: own.synced.map((it) => inForce.find((said) => showsSame(said, it)) ?? it),
-  };
 }

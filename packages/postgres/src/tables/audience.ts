@@ -174,3 +174,7 @@ end if;
 ${retrying(`lock table odradek.turn in exclusive mode;\n${storing(audience, reason, allChores, true)}`)}
 perform set_config('lock_timeout', timeout, true), set_config('jit', jit, true);
 end`)};\n`;
+
+/** For a line in the log. */
+export const tablesOf = (audiences: readonly AudienceKey[]): string =>
+  audiences.map((it) => it.table_name).join();
