@@ -8,7 +8,6 @@ import { assign, fromPromise, setup } from 'xstate';
 import { messageOf } from '@odradek/ports/errors';
 
 export interface PeerLinkContext {
-  readonly nodeId: number;
   readonly failures: number;
   /** Why there is no channel, for logs. */
   readonly reason: string | null;
@@ -37,7 +36,6 @@ export const peerLinkMachine = setup({
   types: {
     context: {} as PeerLinkContext,
     events: {} as PeerLinkEvent,
-    input: {} as { nodeId: number },
     tags: {} as 'isUp' | 'isTrying',
   },
   actions: {
@@ -62,12 +60,13 @@ export const peerLinkMachine = setup({
     },
   },
   actors: {
-    dial: fromPromise<void, { nodeId: number }>(unprovided('dial')),
-    greet: fromPromise<void, { nodeId: number }>(unprovided('greet')),
+    dial: fromPromise<void>(unprovided('dial')),
+    greet: fromPromise<void>(unprovided('greet')),
   },
 }).createMachine({
   id: 'peerLink',
-  context: ({ input }) => ({ nodeId: input.nodeId, failures: 0, reason: null }),
+  // With a function here, XState warns whenever a link is created by an action of another machine.
+  context: { failures: 0, reason: null },
   initial: 'idle',
   on: { 'close.requested': '.closed' },
   states: {
@@ -83,7 +82,6 @@ export const peerLinkMachine = setup({
       tags: 'isTrying',
       invoke: {
         src: 'dial',
-        input: ({ context }) => ({ nodeId: context.nodeId }),
         onDone: 'authenticating',
         onError: failed,
       },
@@ -96,7 +94,6 @@ export const peerLinkMachine = setup({
       tags: 'isTrying',
       invoke: {
         src: 'greet',
-        input: ({ context }) => ({ nodeId: context.nodeId }),
         onDone: 'up',
         onError: failed,
       },

@@ -85,7 +85,7 @@ export class PeerLink {
             backoffMs(PEER_BACKOFF, context.failures - 1, this.#options.random),
         },
       }),
-      { input: { nodeId: options.nodeId }, clock: options.clock },
+      { clock: options.clock },
     );
     this.#actor.start();
   }
