@@ -23,6 +23,7 @@ import {
 } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { backUp } from '../testing/backups.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
 import { startClient } from '../workload/client-host.ts';
 
@@ -496,6 +497,8 @@ it('a newer tab knows that an old server may misunderstand its fields', async ()
   const reloaded = await open(BY_FIELDS, tab.page, newer);
   await settle();
   expect(statesOf(reloaded)).toEqual([false, false, 'ServerOutdated']);
+  // Offline, it cannot know what the server runs by now.
+  expect(String(tab.page.errors.at(-1))).toContain('the last server had an older version');
   await restart(newer.app);
   tab.page.setOffline(false);
   const fresh = await open(BY_FIELDS, tab.page, newer);
@@ -631,4 +634,20 @@ it('asks for no reload before the server of a rollback has answered', async () =
   await settle();
   expect(reloaded.signs()).toEqual(['ServerOutdated']);
   expect(page.errors.map(({ errorName }) => errorName)).not.toContain('PageOutdated');
+});
+
+it('does not claim that newer records exist after a restore has removed them', async () => {
+  const { world, deploy, open, restart, settle, old } = await start(false, false);
+  const restore = await backUp(world);
+  const { page, signs, snapshots } = await open(READERS.filter(([name]) => name === 'a timeline'));
+  await deploy();
+  await settle();
+  expect(signs()).toEqual(['outdated']);
+  page.setOffline(true);
+  await restart(old.app);
+  await restore();
+  page.setOffline(false);
+  await settle();
+  expect([isComplete(snapshots[0]!() as Snapshot), signs()]).toEqual([true, ['ServerOutdated']]);
+  expect(String(page.errors.at(-1))).toContain('those that still exist are missing');
 });

@@ -96,16 +96,16 @@ export class Versions {
   /** As in `RoomContext`. */
   noteNewer(topic: Versioned): Failure {
     const { name, version = 1 } = topic;
-    const fact = `${name} has records of a newer version of the app`;
     // The names of tables and indexes are other causes.
     const cause = `newer ${name}`;
     this.#unreadable.set(name, topic);
     if (!this.#later || version < (this.#later[name]?.[0] ?? 1)) {
-      const reason = `${fact}: reload the page`;
+      const reason = `${name} has records of a newer version of the app: reload the page`;
       this.#outdated(reason, cause);
       return { errorName: 'PageOutdated', reason };
     }
-    const reason = `${fact}, which the server does not run: they are missing until it does`;
+    // The page may have met them before a restore that has removed them.
+    const reason = `this page has met records of ${name} from a version of the app that the server does not run: those that still exist are missing until it does`;
     this.#served(cause);
     this.reportServer(reason);
     return { errorName: 'ServerOutdated', reason };
