@@ -282,6 +282,20 @@ it('pauses for a call that it first sees long after it was made', async () => {
   expect(written).toEqual([SHOWN]);
 });
 
+it('reports a pause without a break when the older log that it has waited for stops', async () => {
+  const { newServer, running, skip } = await start();
+  const older = await newServer(true);
+  await older.call(WIDE);
+  await older.startBridge();
+  const old = await running(WIDE);
+  await (await newServer()).call(NARROW);
+  const problem = async () => (await old.status()).tables[0]!.problem;
+  await until(async () => (skip(UNCLAIMED_MS), (await problem())?.includes('an older log')));
+  await older.stop();
+  await until(async () => !(await problem())?.includes('an older log'));
+  expect(await problem()).toContain(PAUSED);
+});
+
 it('ends the pause when the hiding call turns out to be that of a preview', async () => {
   const { written, newServer, running, hasStored, setPrice } = await start();
   const production = await running(WIDE);

@@ -290,9 +290,9 @@ export class OptionsGuard {
       .map(keyOf);
     if (audiences.length === 0 || this.#ofSeniors.get(topic) === textOfStored(survey, topic))
       return false;
+    // A topic that has been paused for another reason must not seem to be followed during the wait.
     const isOverdue =
-      this.problemOf(topic) === AWAITS_CLAIM ||
-      this.#wait(port.clock, survey, topic) >= UNCLAIMED_MS;
+      this.problemOf(topic) !== undefined || this.#wait(port.clock, survey, topic) >= UNCLAIMED_MS;
     if (isOverdue) this.#report(topic, { problem: AWAITS_CLAIM, audiences });
     return true;
   }
