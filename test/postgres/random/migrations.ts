@@ -32,7 +32,7 @@ const ofIssues = ({ pool, random, layout, statements, writers }: Parts): Steps =
     layout.title = title;
     await writers.work(20);
     await writers.alone(MEND_ISSUES);
-    await deploy(pool, layout, 'issues');
+    await deploy(pool, layout, 'issues', 'title');
   },
   'drop and add a column of an expression': () =>
     writers.alone('alter table issues drop big; alter table issues add big bigint'),
@@ -51,11 +51,11 @@ const ofIssues = ({ pool, random, layout, statements, writers }: Parts): Steps =
   async 'make other issues private'() {
     await writers.alone(MEND_ISSUES);
     layout.secret = (layout.secret % 4) + 1;
-    return deploy(pool, layout, 'issues');
+    return deploy(pool, layout, 'issues', 'secret');
   },
   'end or begin the second audience'() {
     layout.hasOwners = !layout.hasOwners;
-    return deploy(pool, layout, 'issues');
+    return deploy(pool, layout, 'issues', 'owners');
   },
 });
 
@@ -92,7 +92,7 @@ function ofCards({ pool, random, layout, statements, writers }: Parts): Steps {
     'change rooms or keys'() {
       if (random.below(2) === 0) layout.cardPrefix += 'c';
       else layout.cardRooms = layout.cardRooms === 'team' ? 'user' : 'team';
-      return deploy(pool, layout, 'cards');
+      return deploy(pool, layout, 'cards', 'cards');
     },
   };
 }

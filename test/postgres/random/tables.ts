@@ -69,26 +69,34 @@ export class Layout {
   /** Issues with so many points are in no team's room. */
   secret = 1;
   hasOwners = true;
+  /** The kinds of changes that have been deployed. */
+  readonly deployed = new Set<string>();
 }
 
+/** A script makes each kind of change once. A repetition may bring back what was hidden, so it takes a migration. */
 export async function deploy(
   pool: pg.Pool,
   layout: Layout,
   table?: keyof typeof topics,
+  change = 'the first',
 ): Promise<void> {
   const db = postgres(pool);
+  const isRepeated = layout.deployed.has(change);
+  layout.deployed.add(change);
+  const syncTable = async (...call: Parameters<typeof db.syncTable>): Promise<unknown> =>
+    isRepeated ? pool.query(await db.sql.syncTable(...call)) : db.syncTable(...call);
   const room = "'team/' || team";
   const steps = {
-    accounts: () => db.syncTable('accounts', { topic: topics.accounts, room }),
-    labels: () => db.syncTable('labels', { topic: topics.labels, room, key: 'slug' }),
+    accounts: () => syncTable('accounts', { topic: topics.accounts, room }),
+    labels: () => syncTable('labels', { topic: topics.labels, room, key: 'slug' }),
     cards: () =>
-      db.syncTable('cards', {
+      syncTable('cards', {
         topic: topics.cards,
         room: `'${layout.cardRooms}/' || team`,
         key: `'${layout.cardPrefix}' || id`,
       }),
     async issues() {
-      await db.syncTable('issues', {
+      await syncTable('issues', {
         topic: topics.issues,
         room: `(select 'team/' || p.team from projects p where p.id = project and n <> ${layout.secret})`,
         value: `jsonb_build_object('points', n, 'title', ${layout.title}, 'due', due, 'big', big,
@@ -97,7 +105,7 @@ export async function deploy(
       const owners = { topic: topics.issues, name: 'owners' };
       const value = "jsonb_build_object('points', n)";
       if (layout.hasOwners)
-        await db.syncTable('issues', { ...owners, room: "'user/' || team", value });
+        await syncTable('issues', { ...owners, room: "'user/' || team", value });
       else await db.unsyncTable('issues', owners);
     },
   };
