@@ -272,7 +272,8 @@ describe('the clients see the same as with RabbitMQ', () => {
     rabbit = await startRabbitMq({ folder: folder.path, serverCore: 'any' } as Context);
   }, 300_000);
   afterAll(async () => {
-    await rabbit.stop();
+    // If RabbitMQ has not started, an error here would leave the broker running.
+    await rabbit?.stop();
     await folder[Symbol.asyncDispose]();
   });
 
