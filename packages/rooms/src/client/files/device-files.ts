@@ -171,7 +171,8 @@ export class DeviceFiles implements FilesPart {
       catalog.list((it) => it.state === state && it.room === (room ?? it.room));
     await this.#front.publisher.flush(options);
     await catalog.reload();
-    let isChecked = false;
+    /** Undefined until the server has been asked. */
+    let awaited: ReadonlySet<Entry> | undefined;
     const checking = new Job(this.#context, {
       onFailure,
       step: async (signal) => {
@@ -181,14 +182,14 @@ export class DeviceFiles implements FilesPart {
         const asked = [...entriesIn('draft'), ...(isOnline() ? entriesIn('orphaned') : [])];
         const answers = await this.#drafts.check(asked, signal);
         const isDraft = ({ state }: Entry): boolean => state === 'draft';
-        this.#drafts.reportAwaited(await this.#review.awaitedAmong(asked, answers, isDraft));
-        isChecked = true;
+        awaited = await this.#review.awaitedAmong(asked, answers, isDraft);
         this.#waiting.check();
       },
     });
     checking.setRunning(true);
-    const isDone = (): boolean => isChecked && entriesIn('uploading').length === 0;
+    const isDone = (): boolean => awaited !== undefined && entriesIn('uploading').length === 0;
     await this.#until(isDone, options).finally(() => checking.setRunning(false));
+    this.#drafts.reportAwaited(awaited!);
   }
 
   verify(): Promise<number> {

@@ -88,7 +88,8 @@ export class Drafts {
   /** A flush ends without these drafts. It cannot wait for their rows, because the database may have none. */
   reportAwaited(drafts: Iterable<Entry>): void {
     for (const draft of drafts) {
-      if (this.#reported.has(draft.path)) continue;
+      const isDraft = this.#context.catalog.get(draft.path)?.state === 'draft';
+      if (!isDraft || this.#reported.has(draft.path)) continue;
       this.#reported.add(draft.path);
       this.#context.report(fileError(draft, 'FileAwaitsRow', AWAITS_ROW));
     }
