@@ -14,7 +14,7 @@ const IS_HELD =
 const NARROWS =
   'this server has started with earlier options that lack a field of the present ones: they hold at once. If it is an old server that has restarted during a deploy, restart a new one after it has gone';
 const WIDENS =
-  'this server has started with the options of a later version that was rolled back: they hold at once, and show again what the rollback had taken out. If that must stay hidden, deploy this version without it';
+  'this server has started with the options of a later version that was rolled back: they hold at once, and may show again what the rollback had taken out. If that must stay hidden, deploy this version without it';
 
 export class OwnClaims {
   readonly #declarations: Declarations;
