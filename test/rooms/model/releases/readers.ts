@@ -43,7 +43,7 @@ export function expectPage(site: Site, device: Device): string[] {
   const seen = site.seenBy(person);
   expectEqual(`the rows of ${person.id}`, device.shown(), seen);
   // A loop ends with an error when it meets a later version, which was deployed before a rollback.
-  if (!String(device.loopError).includes('has records of a newer version of the app'))
+  if (!/has records of a newer version|has met records of/.test(String(device.loopError)))
     expectEqual(`the loop of ${person.id}`, device.loopError ?? device.followed, seen);
   // A row of a later version may have been replaced since, but an open query does not find that out.
   const lacksRows = [...site.rows.values()].some(({ version }) => version > versionOf(release));
