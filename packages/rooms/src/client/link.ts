@@ -279,6 +279,8 @@ export type ToSession =
   | MessageOf<FromPage, 'copies'>
   /** Has the room of the newest kept write verified at once, or all rooms. Only for a session that tells `unverified`. */
   | { readonly type: 'verify'; readonly isForAll: boolean }
+  /** Has the databases asked about all kept calls. Only for a session that tells `callChecks`. */
+  | { readonly type: 'verify calls' }
   | { readonly type: 'resume' };
 
 /**
@@ -322,6 +324,8 @@ export type ToFront =
       readonly unverified?: Unverified;
       /** If a loss is known, the number of rooms that are not verified, also while the session is offline. */
       readonly roomsAtRisk?: number | undefined;
+      /** How many messages `verify calls` the session has taken. Their rooms count in `unverified` from then on. */
+      readonly callChecks?: number | undefined;
     }
   | WritesChange
   | MessageOf<FromServer, 'erased'>

@@ -418,7 +418,7 @@ export type FromServer =
    * of this name, or the user may not read the room. Writes that were accepted up to `voidUpToMs` are not wanted any more:
    * the room was deleted, or the user may not read it.
    *
-   * A database may have lost the calls up to `restartedMs`, so the page asks with `areCalls`, once for each such time. Then
+   * A database may have lost the calls up to `restartedMs`, so the page asks with `areCalls`, once for each such time and before a sign-out. Then
    * `lostCalls` has the sequences of the lost ones. The page sends them again, and they are refused with `Superseded`.
    */
   | {

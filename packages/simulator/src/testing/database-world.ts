@@ -8,11 +8,18 @@ import { add, boardApp, cards, startBoard } from './test-board.ts';
 export const ROOM = 'team/1';
 export const RECOVERY_MS = 5_000;
 
-const appWithView = (mutation: Mutation) =>
+const appWithView = (mutation: Mutation, read: () => boolean) =>
   defineApp({
     topics: [cards],
     authenticate: (_, { token }) => ({ id: token! }),
-    rooms: { 'team/:id': { read: () => true, view: { cards: () => true }, mutations: [mutation] } },
+    rooms: {
+      'team/:id': {
+        read,
+        write: { cards: () => true },
+        view: { cards: () => true },
+        mutations: [mutation],
+      },
+    },
   });
 
 export async function start(hasView = false, client?: ClientPage['client']) {
@@ -23,6 +30,7 @@ export async function start(hasView = false, client?: ClientPage['client']) {
   let call: OutsideCall<unknown> | undefined;
   let position = 0;
   let incarnation = '';
+  let mayRead = true;
   const outside: Mutation = {
     ...add,
     async runOutside(it) {
@@ -45,9 +53,12 @@ export async function start(hasView = false, client?: ClientPage['client']) {
       },
     },
   };
-  const world = await startBoard(hasView ? appWithView(outside) : boardApp([outside]), {
-    servers: 2,
-  });
+  const world = await startBoard(
+    hasView ? appWithView(outside, () => mayRead) : boardApp([outside]),
+    {
+      servers: 2,
+    },
+  );
   const log = () => world.servers[0]!.server!.bridgePort().logOf('db');
   const restart = async (loss?: FoundLoss): Promise<void> => {
     incarnation = String(++position);
@@ -67,6 +78,12 @@ export async function start(hasView = false, client?: ClientPage['client']) {
     ...{ world, database, page, front, room, refused, restart, outside, relayed, confined },
     lose: () => restart({ topics: ['cards'], fromMs: 0 }),
     mend: () => world.result(log().noteMended(incarnation)).then(() => world.wait(RECOVERY_MS)),
+    /** Only the app with a view has such a rule. */
+    async setRight(isGiven: boolean): Promise<void> {
+      mayRead = isGiven;
+      await world.result(world.servers[0]!.server!.recheck({ user: 'ann' }));
+      await world.wait(RECOVERY_MS);
+    },
     comeBack: () => (page.setOffline(false), world.wait(RECOVERY_MS)),
     /** Resolves with the sequence of the call. */
     async commit(

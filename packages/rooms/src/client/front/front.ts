@@ -51,6 +51,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
   readonly #verifying = new Waiting();
   /** Undefined until a session has told it. */
   #roomsAtRisk: number | undefined;
+  /** As in the session's status. */
+  #callChecks: number | undefined;
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -184,13 +186,23 @@ export class RoomFront implements Store<RoomsSnapshot> {
   async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
     const { clock, mirror, wants, publisher } = this.#context;
     const timer = new Timer(clock);
+    const lanes = await publisher.keptLanes();
     // A page may open its rooms only to sign out.
-    const isEarly = this.#status.connection === 'connecting' && (await publisher.hasKept());
-    if (isEarly || mirror.unverified) {
+    const isEarly = this.#status.connection === 'connecting' && lanes.length > 0;
+    // A database can be restored while the connection lasts.
+    const hasCalls = lanes.some((it) => it.hasCalls);
+    let checksBefore: number | undefined;
+    if (isEarly || hasCalls || mirror.unverified) {
       timer.set(VERIFY_MS, () => this.#verifying.check());
       await this.#verifying.until(() => {
         const { connection } = this.#status;
-        const asks = connection === 'online' && mirror.unverified;
+        const isOnline = connection === 'online';
+        if (isOnline && hasCalls && checksBefore === undefined && this.#callChecks !== undefined) {
+          checksBefore = this.#callChecks;
+          wants.send({ type: 'verify calls' });
+        }
+        const isUnheard = checksBefore !== undefined && checksBefore === this.#callChecks;
+        const asks = isOnline && (isUnheard || mirror.unverified);
         if (asks) wants.send({ type: 'verify', isForAll: true });
         // Another tab may be taking the lead.
         return !timer.isSet || !(asks || connection === 'connecting') || undefined;
@@ -255,6 +267,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
         if (this.#closing === undefined) this.#status = message.status;
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
         this.#roomsAtRisk = message.roomsAtRisk ?? 0;
+        this.#callChecks = message.callChecks;
         this.#context.mirror.setUnverified(message.unverified);
         this.#verifying.check();
         return this.#changed();

@@ -204,10 +204,10 @@ export class Publisher {
     return countUnsent(this.#options.storage);
   }
 
-  /** Whether the storage has accepted writes that a restore could lose. */
-  async hasKept(): Promise<boolean> {
-    const reading = this.#options.storage.transact('read', (it) => it.list(KEPT_LANES, 1));
-    return (await reading.catch(storageFailed)).length > 0;
+  /** Those with accepted writes that a restore could lose. */
+  async keptLanes(): Promise<KeptLane[]> {
+    const reading = this.#options.storage.transact('read', (it) => it.list(KEPT_LANES));
+    return (await reading.catch(storageFailed)) as KeptLane[];
   }
 
   async flush(options?: WaitOptions): Promise<void> {

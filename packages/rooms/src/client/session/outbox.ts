@@ -146,7 +146,11 @@ export class Outbox {
   }
 
   /** Makes the calls that a database has lost pending. Other writes of the lane may be accepted meanwhile. */
-  reviveCalls(key: string, sequences: ReadonlySet<number>, restartedMs: number): Promise<void> {
+  reviveCalls(
+    key: string,
+    sequences: ReadonlySet<number>,
+    restartedMs: number | undefined,
+  ): Promise<void> {
     return this.#inTurn(async () => {
       const lane = this.lanes.get(key);
       if (lane === undefined) return;
@@ -154,7 +158,10 @@ export class Outbox {
       const lost = kept.filter(({ receipt }) => sequences.has(receipt[0]));
       const left = kept.map(({ receipt }) => receipt).filter((it) => !sequences.has(it[0]));
       if (lane.dropped) left.push(lane.dropped);
-      await this.#saveRevision({ lane: { ...lane, restartedMs }, removed: lost, lost, left });
+      // Its loss is reported only once.
+      const droppedCall = sequences.has(lane.droppedCall?.[0] ?? -1) ? undefined : lane.droppedCall;
+      const next = { ...lane, droppedCall, restartedMs: restartedMs ?? lane.restartedMs };
+      await this.#saveRevision({ lane: next, removed: lost, lost, left });
     });
   }
 

@@ -54,6 +54,8 @@ interface Round {
   readonly failed: Map<string, number>;
   /** The rooms that were denied and have lost writes. They are asked again at the end, when the right may be back. */
   readonly postponed: Set<string>;
+  /** The rooms whose databases have to be asked about the kept calls, even if the server knows of no restart. */
+  readonly withCalls: Set<string>;
   /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */
   dueBefore?: number;
   isLastCall?: boolean;
@@ -75,6 +77,8 @@ const probeOf = ({ probes, failed }: Round): string | undefined =>
 export class Recovery {
   /** How many rooms are not verified since a loss was found. It outlasts the connection. */
   roomsAtRisk: number;
+  /** How often `doubtCalls` has been called. */
+  callChecks = 0;
   readonly #context: RecoveryContext;
   readonly #delays: Delays;
   readonly #pacing: Timer;
@@ -126,6 +130,7 @@ export class Recovery {
       resting: new Set(),
       failed: new Map(),
       postponed: new Set(),
+      withCalls: new Set(),
       probes: new Map(),
       failures: 0,
     };
@@ -168,6 +173,18 @@ export class Recovery {
     const probe = probeOf(round);
     if (probe !== undefined) round.urgent.add(probe);
     this.proceed();
+  }
+
+  /** For a sign-out, which cannot wait until a bridge has noticed that a database was restored. */
+  doubtCalls(): void {
+    this.callChecks++;
+    for (const { room, hasCalls } of this.#context.outbox.lanes.values())
+      if (hasCalls) {
+        this.#round?.due.add(room);
+        this.#round?.withCalls.add(room);
+      }
+    this.#tell();
+    this.hurry(true);
   }
 
   stop(): void {
@@ -250,7 +267,7 @@ export class Recovery {
   }
 
   get #news(): string {
-    return `${this.unverified}${this.roomsAtRisk}`;
+    return `${this.unverified}${this.roomsAtRisk} ${this.callChecks}`;
   }
 
   #tell(): void {
@@ -302,15 +319,18 @@ export class Recovery {
     round.running.add(room);
     this.#watch(round);
     try {
+      const asksCalls = round.withCalls.has(room);
       let isPutOff = false;
       for (const lane of [...outbox.lanes.values()])
-        if (lane.room === room && !isPutOff) isPutOff = await this.#verifyLane(round, lane);
+        if (lane.room === room && !isPutOff)
+          isPutOff = await this.#verifyLane(round, lane, asksCalls);
+      isPutOff ||= !asksCalls && round.withCalls.has(room);
       // An answer from before `repeat` does not verify its room.
       if (probes === round.probes) {
         round.urgent.delete(room);
         if (!isPutOff) round.due.delete(room);
       }
-      if (!isPutOff) round.postponed.delete(room);
+      if (!isPutOff) for (const rooms of [round.postponed, round.withCalls]) rooms.delete(room);
       probes.delete(room);
       failed.delete(room);
       this.#delays.end(room);
@@ -341,13 +361,15 @@ export class Recovery {
   }
 
   /** Resolves with whether the room has to be asked again. */
-  async #verifyLane(round: Round, lane: KeptLane): Promise<boolean> {
+  async #verifyLane(round: Round, lane: KeptLane, asksCalls: boolean): Promise<boolean> {
+    const { outbox, report } = this.#context;
     const { probes } = round;
     const isOutOfTurn = this.roomsAtRisk === 0 && round.due.size > 1;
     const first = await this.#ask(round, lane, [lane.newest]);
     const { restartedMs = -1, voidUpToMs = -1 } = first;
     const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
-    const lostCalls = isInDoubt ? await this.#lostCalls(round, lane) : undefined;
+    const calls = isInDoubt || asksCalls ? await this.#callsOf(lane) : undefined;
+    const lostCalls = calls && (await this.#lostAmong(round, lane, calls));
     if (first.lost > 0 || lostCalls?.size) {
       this.#noteLoss(round);
       if (voidUpToMs === DENIED_MS && !round.isLastCall) {
@@ -361,14 +383,26 @@ export class Recovery {
     if (voidUpToMs === DENIED_MS && lostCalls?.size)
       await this.#revise(round, lane, { ...first, isRecreated: true });
     else if (first.lost > 0 || isVoided(lane, voidUpToMs)) await this.#revise(round, lane, first);
-    if (lostCalls) await this.#context.outbox.reviveCalls(laneKeyOf(lane), lostCalls, restartedMs);
+    if (!lostCalls) return false;
+    const key = laneKeyOf(lane);
+    // If the revision has taken the dropped receipt, it has reported the loss.
+    if (outbox.lanes.get(key)?.dropped && lostCalls.size > 0 && lostCalls.has(calls.at(-1)![0])) {
+      const reason = `the database may have lost calls for ${lane.topic} that are not kept here any more`;
+      report({ errorName: 'RecordsLost', reason }, lane.room);
+    }
+    await outbox.reviveCalls(key, lostCalls, isInDoubt ? restartedMs : undefined);
     return false;
   }
 
-  /** The sequences of the kept calls that their database lacks. */
-  async #lostCalls(round: Round, lane: KeptLane): Promise<Set<number>> {
-    const { outbox, report } = this.#context;
-    const calls = (await outbox.keptIn(lane)).filter((it) => it.isOutside).map((it) => it.receipt);
+  /** The receipts of the calls in a database, newest first. */
+  async #callsOf(lane: KeptLane): Promise<Receipt[]> {
+    const kept = await this.#context.outbox.keptIn(lane);
+    const calls = kept.filter((it) => it.isOutside).map((it) => it.receipt);
+    return lane.droppedCall ? [...calls, lane.droppedCall] : calls;
+  }
+
+  /** The sequences of the calls that their database lacks. */
+  async #lostAmong(round: Round, lane: KeptLane, calls: readonly Receipt[]): Promise<Set<number>> {
     const lost = new Set<number>();
     for (let from = 0; from < calls.length;) {
       const { lostCalls = [] } = await this.#ask(
@@ -378,10 +412,6 @@ export class Recovery {
         true,
       );
       for (const sequence of lostCalls) lost.add(sequence);
-    }
-    if (lane.dropped && lost.size > 0 && lost.has(calls.at(-1)![0])) {
-      const reason = `the database may have lost calls for ${lane.topic} that are not kept here any more`;
-      report({ errorName: 'RecordsLost', reason }, lane.room);
     }
     return lost;
   }
@@ -400,7 +430,7 @@ export class Recovery {
     const left = receipts.slice(lostCount).filter((receipt) => receipt[2] > voidUpToMs);
     const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
     if (voidUpToMs === DENIED_MS && lostCount === 0)
-      return outbox.revise({ ...afterDenial(lane), removed, lost: [] });
+      return outbox.revise({ ...afterDenial(lane, kept), removed, lost: [] });
     await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
     if (!isRecreated && lostCount <= kept.length) return;
     outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);

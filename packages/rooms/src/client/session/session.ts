@@ -255,6 +255,8 @@ export class RoomSession {
         return this.#server.welcome?.takesCopies ? this.#server.send(message) : undefined;
       case 'verify':
         return this.#recovery.hurry(message.isForAll);
+      case 'verify calls':
+        return this.#recovery.doubtCalls();
       case 'resume':
         return this.wake();
     }
@@ -334,6 +336,7 @@ export class RoomSession {
       lacksToken,
       unverified: this.#recovery.unverified,
       roomsAtRisk: this.#recovery.roomsAtRisk,
+      callChecks: this.#recovery.callChecks,
     };
   }
 

@@ -182,6 +182,10 @@ export interface KeptLane {
   readonly newest: Receipt;
   /** The newest of the writes whose content is not kept any more. */
   readonly dropped?: Receipt | undefined;
+  /** The newest of those that has `isOutside`. If the database has that call, it has all earlier ones. */
+  readonly droppedCall?: Receipt | undefined;
+  /** Set once a write with `isOutside` has been kept. */
+  readonly hasCalls?: boolean | undefined;
   /** No write has text that a change up to here has taken back. */
   readonly reviewed?: Position | undefined;
   /**

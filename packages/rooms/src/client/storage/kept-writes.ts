@@ -28,10 +28,13 @@ const headOf = async (transaction: StorageTransaction): Promise<KeptHead> =>
 const isEmpty = ({ dropped, newest }: KeptLane): boolean => dropped?.[0] === newest[0];
 
 /** A denial takes the lane's writes, but leaves the newest receipt, so that a later loss is reported. */
-export const afterDenial = (lane: KeptLane): { lane: KeptLane; left: Receipt[] } => ({
-  lane: { ...lane, dropped: lane.newest },
-  left: [lane.newest],
-});
+export function afterDenial(
+  lane: KeptLane,
+  newestFirst: readonly KeptWrite[],
+): { lane: KeptLane; left: Receipt[] } {
+  const droppedCall = newestFirst.find((it) => it.isOutside)?.receipt ?? lane.droppedCall;
+  return { lane: { ...lane, dropped: lane.newest, droppedCall }, left: [lane.newest] };
+}
 
 /** Whether the server's `voidUpToMs` takes anything from the lane. */
 export const isVoided = (lane: KeptLane, voidUpToMs: number): boolean =>
@@ -129,7 +132,7 @@ export class KeptWrites {
     const stays = ([, offset, acceptedMs]: Receipt): boolean => !isGone(offset, acceptedMs);
     const kept = await this.list(transaction, lane);
     if (voidUpToMs === DENIED_MS) {
-      const denied = afterDenial(lane);
+      const denied = afterDenial(lane, kept);
       return this.remove(transaction, denied.lane, kept, denied.left);
     }
     const left = kept.map(({ receipt }) => receipt);
@@ -164,7 +167,8 @@ export class KeptWrites {
     transaction.put(KEPT_HEAD, 0, { ...head, bytes });
     const [newest, oldest] = [left[0], left.at(-1)!];
     const dropped = lane.dropped?.[0] === oldest?.[0] ? lane.dropped : undefined;
-    const rest = newest && { ...lane, newest, oldest, dropped };
+    const droppedCall = dropped && lane.droppedCall;
+    const rest = newest && { ...lane, newest, oldest, dropped, droppedCall };
     const changes: LaneChanges = new Map([[laneKeyOf(lane), rest]]);
     if (rest && isEmpty(rest) && this.lanes.size > LANES_MAX)
       changes.set(laneKeyOf(this.#oldestEmpty(rest)), undefined);
@@ -187,9 +191,10 @@ export class KeptWrites {
     const changes: LaneChanges = new Map();
     const laneOf = (key: string): KeptLane | undefined =>
       changes.has(key) ? changes.get(key) : this.lanes.get(key);
-    for (const { room, topic, receipt, keptAtMs } of added) {
+    for (const { room, topic, receipt, keptAtMs, isOutside } of added) {
       const key = laneKeyOf({ room, topic });
-      const { oldest = receipt, dropped, reviewed: last, restartedMs } = laneOf(key) ?? NEW_LANE;
+      const lane = laneOf(key) ?? NEW_LANE;
+      const { oldest = receipt, dropped, droppedCall, reviewed: last, restartedMs } = lane;
       // The answer to a write can come after a review has passed its removal.
       const reviewed = last && last.offset < receipt[1] ? last : undefined;
       changes.set(key, {
@@ -198,6 +203,8 @@ export class KeptWrites {
         oldest,
         newest: receipt,
         dropped,
+        droppedCall,
+        hasCalls: isOutside || lane.hasCalls,
         reviewed,
         restartedMs,
         keptAtMs,
@@ -206,7 +213,11 @@ export class KeptWrites {
     for (const write of removed) {
       const [key, lane] = [laneKeyOf(write), laneOf(laneKeyOf(write))];
       const goes = lane?.newest[0] === write.receipt[0] && this.lanes.size > LANES_MAX;
-      changes.set(key, lane && !goes ? { ...lane, dropped: write.receipt } : undefined);
+      const droppedCall = write.isOutside ? write.receipt : lane?.droppedCall;
+      changes.set(
+        key,
+        lane && !goes ? { ...lane, dropped: write.receipt, droppedCall } : undefined,
+      );
     }
     for (const key of expiryMs === undefined ? [] : this.lanes.keys())
       if ((laneOf(key)?.keptAtMs ?? Infinity) < expiryMs!) changes.set(key, undefined);

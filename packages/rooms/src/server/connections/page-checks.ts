@@ -173,7 +173,7 @@ export class PageChecks {
     const calls = receipts
       .map(([sequence, , acceptedMs]) => ({ ...caller, sequence, acceptedMs }))
       .filter(({ acceptedMs }) => acceptedMs > voidUpToMs);
-    return lostCalls(services, topic, calls);
+    return lostCalls(services, topic, calls, true);
   }
 
   async #answer(check: Check, mayRead: boolean): Promise<FromServer> {

@@ -317,7 +317,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const acceptedMs = this.acceptedMs ?? logged?.acceptedMs;
     if (acceptedMs === undefined) return undefined;
     const call = { room, topic, user: { id: author }, writer: writer.id, sequence, acceptedMs };
-    return (await lostCalls(services, topic, [call])).length > 0 ? LOST_OUTSIDE : undefined;
+    const lost = await lostCalls(services, topic, [call], this.acceptedMs !== undefined);
+    return lost.length > 0 ? LOST_OUTSIDE : undefined;
   }
 
   isUnanswered(writer: string, sequence: number): boolean {

@@ -104,16 +104,20 @@ export async function restartedMs(
   return lastRestartOf(await notesOf(logs));
 }
 
-/** The sequence numbers of the lost ones. Rejects if a database cannot tell now. */
+/**
+ * The sequence numbers of the lost ones. Rejects if a database cannot tell now. Calls since the last noted restart count as kept,
+ * unless a page doubts them: a bridge may have yet to note the next one.
+ */
 export async function lostCalls(
   { app, logs }: LostCallParts,
   topic: string,
   calls: readonly AcceptedCall[],
+  areDoubted = false,
 ): Promise<number[]> {
   const databases = databasesOf(app, topic);
   if (databases.length === 0) return [];
   const notes = await notesOf(logs);
-  const untilMs = lastRestartOf(notes) ?? -Infinity;
+  const untilMs = areDoubted ? Infinity : (lastRestartOf(notes) ?? -Infinity);
   let lost = calls.filter(({ acceptedMs }) => acceptedMs <= untilMs);
   for (const database of databases) {
     if (lost.length === 0) break;

@@ -1,0 +1,98 @@
+/** Tests that a page learns of a database's lost call that it no longer keeps, or that no bridge has noticed, in virtual time. */
+import { describe, expect, it } from 'vitest';
+import { start } from '../testing/database-world.ts';
+import { cards } from '../testing/test-board.ts';
+
+const NOTHING = { pending: 0, refused: 0, unverified: 0 };
+
+describe.each(['a denial that has ended', 'a denial that lasts', 'a lack of space'])(
+  'a call that the page has dropped because of %s',
+  (cause) => {
+    async function startWithDropped() {
+      const stage = await start(true);
+      const { world, page, room, commit, setRight } = stage;
+      room.rows(cards).subscribe(() => {});
+      if (cause === 'a lack of space') {
+        page.crash();
+        // This leaves room for one write.
+        await page.lead({ copyBytes: 1600 });
+      }
+      await commit('first');
+      const last = await commit('last');
+      const plain = await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
+      expect(await world.result(plain.settled())).toMatchObject({ state: 'sent' });
+      if (cause !== 'a lack of space') await setRight(false);
+      if (cause === 'a denial that has ended') await setRight(true);
+      const losses = () => page.errors.filter(({ errorName }) => errorName === 'RecordsLost');
+      return { ...stage, last, losses };
+    }
+
+    it('is reported once if the database has lost it', async () => {
+      const { database, last, restart, refused, losses } = await startWithDropped();
+      database.calls.delete(last);
+      await restart();
+      await restart();
+      expect([losses().length, refused]).toEqual([1, []]);
+    });
+
+    it('is not reported if the database has it', async () => {
+      const { database, restart, losses } = await startWithDropped();
+      await restart();
+      expect([losses(), database.questions]).toEqual([[], 1]);
+    });
+  },
+);
+
+describe('a sign-out', () => {
+  it.each([false, true])(
+    'counts a lost call before a bridge has noted the restore (after a restart: %s)',
+    async (hasRestarted) => {
+      const { world, database, front, refused, commit, restart } = await start();
+      await commit('kept');
+      if (hasRestarted) await restart();
+      database.calls.delete(await commit('lost'));
+      const { pending, refused: refusals } = await world.result(front.verifiedUnsent());
+      expect(pending + refusals).toBe(1);
+      await world.until(() => refused.length > 0);
+      await restart();
+      expect(refused).toMatchObject([{ errorName: 'Superseded', value: 'lost' }]);
+    },
+  );
+
+  it('counts it if the page has just connected', async () => {
+    const { world, database, page, front, commit } = await start();
+    database.calls.delete(await commit('lost'));
+    page.crash();
+    const counting = front.verifiedUnsent();
+    await page.lead();
+    const { pending, refused } = await world.result(counting);
+    expect(pending + refused).toBe(1);
+  });
+
+  it('asks the database once, and does not wait, if that has all calls', async () => {
+    const { world, database, front, commit } = await start();
+    await commit('kept');
+    const startMs = world.scheduler.nowMs;
+    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    expect(database.questions).toBe(1);
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(1000);
+  });
+
+  it('asks nothing if the page has made no call', async () => {
+    const { world, page, front, room } = await start();
+    await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
+    await world.result(front.flush());
+    const sent = page.sent.length;
+    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    expect(page.sent.slice(sent)).toEqual([]);
+  });
+
+  it('goes on if the database cannot tell, and the room takes writes when it can', async () => {
+    const { world, database, front, commit } = await start();
+    await commit('kept');
+    database.isDown = true;
+    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    database.isDown = false;
+    await commit('later');
+  });
+});
