@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
-import { appOf, appWithEventsOf } from './unnoted-restores/app.ts';
+import { appOf, appWithCallsOf, appWithEventsOf } from './unnoted-restores/app.ts';
 
 interface Stored {
   readonly disk: StoredFiles;
@@ -312,4 +312,32 @@ it('the resent writes that a page of 7cb72216 has counted are still known after 
   await world.result(front.room('team').publish('notes', { value: 'later' }));
   await world.result(front.flush());
   expect(await world.result(hasResentWrites(page.storage))).toBe(true);
+});
+
+describe('the loss of a call that a page of 60fd350f has dropped at a denial', () => {
+  it.each(['a restart', 'a sign-out', 'a visit of 0.3.0'])(
+    'is reported after %s',
+    async (cause) => {
+      const { world, pageOf } = await open('dropped-call-60fd350f', appWithCallsOf(product).app);
+      const page = await pageOf('ann');
+      if (cause === 'a visit of 0.3.0') {
+        const { client } = page;
+        page.client = await earlierClient();
+        await page.lead();
+        await world.wait(PATIENCE_MS);
+        page.crash();
+        page.client = client;
+      }
+      const front = page.front();
+      await page.lead();
+      await world.wait(PATIENCE_MS);
+      expect(page.errors).toEqual([]);
+      const log = world.servers[0]!.server!.bridgePort().logOf('db');
+      await world.result<unknown>(
+        cause === 'a sign-out' ? front.verifiedUnsent() : log.noteIncarnation('second'),
+      );
+      await world.wait(PATIENCE_MS);
+      expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+    },
+  );
 });

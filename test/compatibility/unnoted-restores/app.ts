@@ -1,4 +1,5 @@
 /** The app of make.mjs, for any version of the product. Cat must not see private tasks. */
+import type { SourceLog } from '@odradek/rooms/bridges';
 import type * as Product from '../../../packages/rooms/src/entry.ts';
 
 interface Row {
@@ -45,4 +46,36 @@ export function appWithEventsOf({ defineApp, mutation, table, topic }: typeof Pr
     rooms: { team: { read: () => true, mutations: [say, cite] } },
   });
   return { app, tasks, comments, say, cite };
+}
+
+/** An app whose mutation runs in an imitated database. `log` has to be set before a call. */
+export function appWithCallsOf({ defineApp, mutation, topic }: typeof Product) {
+  const tasks = topic<string, Row>('tasks', { keep: 'latest', partitions: 1 });
+  const database = { calls: new Set<number>(), log: undefined as SourceLog | undefined };
+  const rules = { mayRead: true };
+  const touch: Product.Mutation = {
+    ...mutation('touch', { topic: tasks, run() {} }),
+    async runOutside({ writer, sequence }) {
+      database.calls.add(sequence);
+      const change = {
+        ...{ position: sequence, transaction: String(sequence), version: 1, author: 'ann' },
+        ...{ key: null, value: null, isOfTable: false, hasMore: false },
+        call: { writer, sequence, result: undefined },
+      };
+      void database.log!.write('team', 'tasks', [change]);
+      return {};
+    },
+    callRecords: {
+      findMissing: async (all) => ({
+        source: 'db',
+        missing: all.filter(({ sequence }) => !database.calls.has(sequence)),
+      }),
+    },
+  };
+  const app = defineApp({
+    topics: { tasks },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { team: { read: () => rules.mayRead, mutations: [touch] } },
+  });
+  return { app, tasks, touch, database, rules };
 }

@@ -37,7 +37,7 @@ function recordEntries(storage) {
 }
 
 /** A world whose backup has the public task `a`. */
-async function startStage(writeProgram, hasEvents) {
+async function startStage(writeProgram, appName) {
   const product = await import(
     await writeProgram(`
       export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
@@ -50,7 +50,7 @@ async function startStage(writeProgram, hasEvents) {
       export { startClient } from './packages/simulator/src/workload/client-host.ts';
     `)
   );
-  const { app, ...parts } = (hasEvents ? product.appWithEventsOf : product.appOf)(product.rooms);
+  const { app, ...parts } = product[appName](product.rooms);
   const world = await product.startBoard(app, { settings: { 'log.cleaner.backoff.ms': '1000' } });
   const put = (topic, value) =>
     world.result(world.servers[0].server.room('team').publish(topic, { key: 'a', value }));
@@ -130,6 +130,12 @@ async function startStage(writeProgram, hasEvents) {
     },
   };
 }
+
+const APPS = {
+  'repeated-events': 'appWithEventsOf',
+  'noted-proof': 'appWithEventsOf',
+  'dropped-call': 'appWithCallsOf',
+};
 
 const FILLERS = {
   /** Bob's page of 0.3.0 has repaired its copy, but its pending write has not reached the server. */
@@ -221,6 +227,20 @@ const FILLERS = {
     await visit(ann);
   },
 
+  /** Ann has made a call in a database, and was then denied the room. */
+  async 'dropped-call'({ world, tasks, touch, database, rules, open, accepted }) {
+    const { server } = world.servers[0];
+    database.log = server.bridgePort().logOf('db');
+    await world.result(database.log.noteIncarnation('first'));
+    await world.wait(SETTLING_MS);
+    const ann = await open('ann');
+    ann.room.rows(tasks).subscribe(() => {});
+    await accepted(ann.room.mutate(touch));
+    rules.mayRead = false;
+    await world.result(server.recheck({ user: 'ann' }));
+    await world.wait(SETTLING_MS);
+  },
+
   'repeated-events': renameEvent,
 
   /** A second restore has lost the repeated call and its note. Only the proof in Ann's page knows of them. */
@@ -308,7 +328,7 @@ async function renameEvent({ product, world, tasks, comments, say, open, put, re
 }
 
 async function make(kind, writeProgram) {
-  const stage = await startStage(writeProgram, ['repeated-events', 'noted-proof'].includes(kind));
+  const stage = await startStage(writeProgram, APPS[kind] ?? 'appOf');
   const facts = await FILLERS[kind](stage);
   return { ...facts, ...(await stage.finish()) };
 }
