@@ -290,9 +290,12 @@ it('reports a pause without a break when the older log that it has waited for st
   const old = await running(WIDE);
   await (await newServer()).call(NARROW);
   const problem = async () => (await old.status()).tables[0]!.problem;
-  await until(async () => (skip(UNCLAIMED_MS), (await problem())?.includes('an older log')));
+  await until(async () => {
+    skip(UNCLAIMED_MS);
+    return String(await problem()).includes('an older log');
+  });
   await older.stop();
-  await until(async () => !(await problem())?.includes('an older log'));
+  await until(async () => !String(await problem()).includes('an older log'));
   expect(await problem()).toContain(PAUSED);
 });
 
