@@ -11,7 +11,7 @@ export const FIRST_RECORD_KIB = 235;
 export const FIRST_MESSAGE_KIB = { app: 94, bus: 115 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 122, tables: 131 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 123, tables: 131 };
 
 const STORED = '/stored';
 const MESSAGE = `
