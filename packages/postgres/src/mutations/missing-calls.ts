@@ -11,7 +11,7 @@ const STATEMENT_MS_MAX = 5000;
 const LOCK_MS_MAX = 500;
 
 const FIND = `
-  select (select id::text from odradek.source) as source, array(
+  select (select id::text from odradek.source) as source, odradek.incarnation() as incarnation, array(
     select (place - 1)::integer from unnest($1::text[], $2::float8[]) with ordinality as it (id, accepted_ms, place)
     where accepted_ms > extract(epoch from now() - interval '${CERTAINLY_KEPT}') * 1000
       and not exists (select from odradek.calls where id = it.id)
@@ -41,12 +41,12 @@ function findMissing(
         lock table odradek.calls in access share mode; do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`,
       query_timeout: 2 * STATEMENT_MS_MAX,
     });
-    const { rows } = await sql.query<{ source: string; places: number[] }>({
+    const { rows } = await sql.query<{ source: string; incarnation: string; places: number[] }>({
       text: FIND,
       values: [calls.map(idOf), calls.map(({ acceptedMs }) => acceptedMs)],
       query_timeout: 2 * STATEMENT_MS_MAX,
     });
-    const { source, places } = rows[0]!;
-    return { source, missing: places.map((place) => calls[place]!) };
+    const { source, incarnation, places } = rows[0]!;
+    return { source, incarnation, missing: places.map((place) => calls[place]!) };
   });
 }

@@ -47,10 +47,11 @@ describe('a sign-out', () => {
   it.each([false, true])(
     'counts a lost call before a bridge has noted the restore (after a restart: %s)',
     async (hasRestarted) => {
-      const { world, database, front, refused, commit, restart } = await start();
+      const { world, database, front, refused, commit, restart, restartUnseen } = await start();
       await commit('kept');
       if (hasRestarted) await restart();
       database.calls.delete(await commit('lost'));
+      restartUnseen();
       const { pending, refused: refusals } = await world.result(front.verifiedUnsent());
       expect(pending + refusals).toBe(1);
       await world.until(() => refused.length > 0);
@@ -59,14 +60,24 @@ describe('a sign-out', () => {
     },
   );
 
-  it('counts it if the page has just connected', async () => {
-    const { world, database, page, front, commit } = await start();
+  it('counts it if another tab takes the lead before the database answers', async () => {
+    const { world, database, page, front, commit, restartUnseen } = await start();
     database.calls.delete(await commit('lost'));
-    page.crash();
+    restartUnseen();
+    database.isDown = true;
     const counting = front.verifiedUnsent();
+    await world.wait(100);
+    page.crash();
+    database.isDown = false;
     await page.lead();
     const { pending, refused } = await world.result(counting);
     expect(pending + refused).toBe(1);
+  });
+
+  it('does not count a call that has run in another database, if the present one has not restarted', async () => {
+    const { world, database, front, commit } = await start();
+    database.calls.delete(await commit('elsewhere'));
+    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
   });
 
   it('asks the database once, and does not wait, if that has all calls', async () => {
@@ -87,12 +98,12 @@ describe('a sign-out', () => {
     expect(page.sent.slice(sent)).toEqual([]);
   });
 
-  it('goes on if the database cannot tell, and the room takes writes when it can', async () => {
-    const { world, database, front, commit } = await start();
+  it('goes on if the database cannot tell, and holds up no other write', async () => {
+    const { world, database, front, room, commit } = await start();
     await commit('kept');
     database.isDown = true;
     expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
-    database.isDown = false;
-    await commit('later');
+    const plain = await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
+    expect(await world.result(plain.settled())).toMatchObject({ state: 'sent' });
   });
 });

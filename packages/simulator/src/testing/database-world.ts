@@ -49,7 +49,7 @@ export async function start(hasView = false, client?: ClientPage['client']) {
         if (database.isDown) throw new Error('the database is down');
         database.questions++;
         const missing = calls.filter(({ sequence }) => !database.calls.has(sequence));
-        return { source: database.source, missing };
+        return { source: database.source, incarnation, missing };
       },
     },
   };
@@ -76,6 +76,8 @@ export async function start(hasView = false, client?: ClientPage['client']) {
   await page.lead();
   return {
     ...{ world, database, page, front, room, refused, restart, outside, relayed, confined },
+    /** As a restart that no bridge has seen yet. */
+    restartUnseen: (): void => void (incarnation = String(++position)),
     lose: () => restart({ topics: ['cards'], fromMs: 0 }),
     mend: () => world.result(log().noteMended(incarnation)).then(() => world.wait(RECOVERY_MS)),
     /** Only the app with a view has such a rule. */

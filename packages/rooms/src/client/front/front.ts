@@ -197,7 +197,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
       await this.#verifying.until(() => {
         const { connection } = this.#status;
         const isOnline = connection === 'online';
-        if (isOnline && hasCalls && checksBefore === undefined && this.#callChecks !== undefined) {
+        // A check lasts only as long as its connection.
+        if (!isOnline) checksBefore = undefined;
+        else if (hasCalls && checksBefore === undefined && this.#callChecks !== undefined) {
           checksBefore = this.#callChecks;
           wants.send({ type: 'verify calls' });
         }
@@ -252,6 +254,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     if (mirror.unverified === 'newest') mirror.setUnverified('older');
     if (this.#status.connection !== 'online') return;
     this.#status = { ...this.#status, connection: 'connecting' };
+    this.#verifying.check();
     this.#changed();
   }
 

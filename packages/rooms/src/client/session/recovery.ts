@@ -18,7 +18,7 @@ export const KEPT_MS = 7 * 86_400_000;
 /** Rooms that have nothing to write come after the joined ones, and one after the other. */
 const FIRST_MS = 1_000;
 const PAUSE_MS = 100;
-/** For so long, `flush` waits to learn whether there is a loss. */
+/** For so long, `flush` and a sign-out wait to learn whether there is a loss. */
 const PROBE_MS = 5_000;
 /** After so long without an answer, the next room is asked. */
 const OVERDUE_MS = 5_000;
@@ -86,6 +86,7 @@ export class Recovery {
   readonly #probing: Timer;
   readonly #postponing: Timer;
   readonly #overdue: Timer;
+  readonly #doubting: Timer;
   #round: Round | undefined;
   #told: string;
 
@@ -98,6 +99,7 @@ export class Recovery {
     this.#probing = new Timer(clock);
     this.#postponing = new Timer(clock);
     this.#overdue = new Timer(clock);
+    this.#doubting = new Timer(clock);
     this.roomsAtRisk = outbox.hasLoss ? countRooms(outbox.lanes.values()) : 0;
     this.#told = this.#news;
   }
@@ -183,6 +185,8 @@ export class Recovery {
         this.#round?.due.add(room);
         this.#round?.withCalls.add(room);
       }
+    // If the user stays, a database that is down must not hold up the other writes of these rooms.
+    this.#doubting.set(PROBE_MS, () => this.#round?.withCalls.clear());
     this.#tell();
     this.hurry(true);
   }
@@ -192,6 +196,7 @@ export class Recovery {
     this.#pacing.clear();
     this.#resting.clear();
     this.#postponing.clear();
+    this.#doubting.clear();
     this.#tell();
   }
 
@@ -385,8 +390,10 @@ export class Recovery {
     else if (first.lost > 0 || isVoided(lane, voidUpToMs)) await this.#revise(round, lane, first);
     if (!lostCalls) return false;
     const key = laneKeyOf(lane);
+    // The oldest kept call counts, too: the dropped ones may be of several databases, or from before `droppedCall`.
+    const oldest = calls.slice(lane.droppedCall ? -2 : -1);
     // If the revision has taken the dropped receipt, it has reported the loss.
-    if (outbox.lanes.get(key)?.dropped && lostCalls.size > 0 && lostCalls.has(calls.at(-1)![0])) {
+    if (outbox.lanes.get(key)?.dropped && oldest.some(([sequence]) => lostCalls.has(sequence))) {
       const reason = `the database may have lost calls for ${lane.topic} that are not kept here any more`;
       report({ errorName: 'RecordsLost', reason }, lane.room);
     }

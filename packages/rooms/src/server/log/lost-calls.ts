@@ -117,15 +117,20 @@ export async function lostCalls(
   const databases = databasesOf(app, topic);
   if (databases.length === 0) return [];
   const notes = await notesOf(logs);
-  const untilMs = areDoubted ? Infinity : (lastRestartOf(notes) ?? -Infinity);
-  let lost = calls.filter(({ acceptedMs }) => acceptedMs <= untilMs);
+  const untilMs = lastRestartOf(notes) ?? -Infinity;
+  let lost = calls.filter(({ acceptedMs }) => areDoubted || acceptedMs <= untilMs);
+  let hasUnnotedRestart = false;
   for (const database of databases) {
     if (lost.length === 0) break;
-    const { source, missing } = await database.findMissing(lost);
-    const sinceMs = notes.get(source)?.sinceMs ?? Infinity;
-    lost = missing.filter(({ acceptedMs }) => acceptedMs >= sinceMs);
+    const { source, incarnation, missing } = await database.findMissing(lost);
+    const note = notes.get(source);
+    hasUnnotedRestart ||= incarnation !== note?.incarnation;
+    lost = missing.filter(({ acceptedMs }) => acceptedMs >= (note?.sinceMs ?? Infinity));
   }
-  return lost.map(({ sequence }) => sequence);
+  // Without a restart, a missing call has run in a database that the app no longer uses.
+  return lost
+    .filter(({ acceptedMs }) => hasUnnotedRestart || acceptedMs <= untilMs)
+    .map(({ sequence }) => sequence);
 }
 
 const parse = (value: Uint8Array): Note => JSON.parse(utf8Decode(value)) as Note;
