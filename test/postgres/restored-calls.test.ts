@@ -1,7 +1,9 @@
-/** Tests that no call runs on rows which a restore of the database has taken back behind what its page had shown. */
+/** Tests what a restore of the database does to a page's pending calls, and to the accepted ones at a sign-out. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { openRooms } from 'odradek/app';
+import { fileStorage } from 'odradek/storage';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { freePort } from '../support/free-port.ts';
 import { postgresProgram, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
@@ -59,4 +61,41 @@ it.each([
   await until(() => isTaken(quietRoom, 'b'));
   await until(() => isTaken(room, 'a'));
   expect((await pool.query("select votes from issues where id = 'a'")).rows).toEqual([{ votes }]);
+});
+
+it.each([
+  ['refuses', 'a restore that has lost its call', 'UnsentRecords'],
+  ['allows', 'a restore that has lost nothing', 'signed out'],
+  ['allows', 'a restart', 'signed out'],
+])('%s a sign-out after %s, before a bridge has noticed it', async (_, cause, outcome) => {
+  const { db, pool, broker, bridge, caughtUp } = await startSite(server);
+  await using folder = await temporaryFolder();
+  const dump = join(folder.path, 'dump');
+  const url = server.urlOf((await pool.query('select current_database() as name')).rows[0].name);
+  await pool.query(`${TABLES}; insert into issues values ('a', '1', 1, 1)`);
+  await db.syncTable('issues', SYNCED);
+  const first = bridge();
+  await caughtUp();
+  await using rooms = await openRooms({
+    name: 'app',
+    user: 'bob',
+    credentials: async () => 'bob',
+    url: `${broker.url!.replace('http', 'ws')}/bus`,
+    storage: fileStorage(join(folder.path, 'device')),
+  });
+  const room = rooms.room('sql/1');
+  room.onRefused(() => {});
+  if (cause.endsWith('its call')) await run('pg_dump', '-Fc', '-f', dump, url);
+  expect(await (await room.mutate(inSql.vote, 'a')).settled()).toMatchObject({ state: 'sent' });
+  await caughtUp();
+  await first.stop();
+  if (cause.endsWith('nothing')) await run('pg_dump', '-Fc', '-f', dump, url);
+  if (cause === 'a restart') await server.kill().then(() => server.start());
+  else await run('pg_restore', '--clean', '-d', url, dump);
+
+  const signingOut = rooms.signOut().then(
+    () => 'signed out',
+    (error) => error.name,
+  );
+  expect(await signingOut).toBe(outcome);
 });

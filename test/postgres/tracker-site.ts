@@ -30,7 +30,7 @@ export async function startSite(
   const pool = poolOf(server.urlOf(name));
   const db = postgres(pool);
   const app = trackerApp(db, ...more(db));
-  const broker = await startBroker({ app, port: 0, logger: quietLogger(name) });
+  const broker = await startBroker({ app, port: 0, httpPort: 0, logger: quietLogger(name) });
   const bridges: Bridge[] = [];
   onTestFinished(async () => {
     for (const bridge of bridges) await bridge.stop();
