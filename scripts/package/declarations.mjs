@@ -104,7 +104,8 @@ async function bundled(input) {
     input,
     external: [/^(?:node|cloudflare):/, 'xstate', ...PEER_DEPENDENCIES],
     checks: { pluginTimings: false },
-    plugins: [emitted(), dts({ dtsInput: true, emitDtsOnly: true, tsconfig: false })],
+    // The inputs are declarations already. Of the generators, only oxc needs no tsconfig.json.
+    plugins: [emitted(), dts({ dtsOnly: true, generator: 'oxc', tsconfig: false })],
   });
   try {
     const chunks = await bundle.generate({ format: 'es', chunkFileNames: 'shared-[hash].d.ts' });
@@ -139,7 +140,12 @@ const forOlderCompilers = (code) =>
   code.replaceAll(/\b(Uint8Array|Buffer|DataView)<ArrayBuffer(?:Like)?>/g, '$1');
 
 /** Removes the last type argument of a `StateMachine`. It is the default, and older versions of XState 5 lack it. */
-const forOlderXState = (code) => code.replaceAll(/^\}, [\w$]+\.MetaObject>;$/gm, '}>;');
+function forOlderXState(code) {
+  const result = code.replaceAll('}, import("xstate").MetaObject>;', '}>;');
+  if (result.includes('MetaObject>;'))
+    throw new Error('the bundler prints a StateMachine in a new way: adapt `forOlderXState`');
+  return result;
+}
 
 /**
  * Finds the files that declarations import. An import is a relative path, or a name that the package.json of a

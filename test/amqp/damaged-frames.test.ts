@@ -29,7 +29,7 @@ async function record(client: (address: string) => Promise<void>) {
   const steps: { readonly chunk: Buffer; readonly answered: number }[] = [];
   const proxy = createServer((socket) => {
     const server = connect(port(), '127.0.0.1');
-    socket.on('data', (chunk) => steps.push({ chunk, answered: server.bytesRead }));
+    socket.on('data', (chunk: Buffer) => steps.push({ chunk, answered: server.bytesRead }));
     socket
       .on('error', () => {})
       .pipe(server.on('error', () => {}))

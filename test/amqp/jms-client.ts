@@ -44,7 +44,7 @@ export const consume = (
   receive1(connection, { ...options, source: { address, capabilities: [kind], ...source } });
 
 /** rhea joins the outcomes of a turn into one frame, even if they differ. */
-export const nextTurn = (): Promise<void> => new Promise(setImmediate);
+export const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 export async function leave({ receiver }: Received, how: 'detach' | 'close' = 'detach') {
   await nextTurn();

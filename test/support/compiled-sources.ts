@@ -22,8 +22,6 @@ const REPLACED: Readonly<Record<string, string>> = {
   'odradek/kafkajs': join(ROOT, 'packages/node/src/kafkajs.ts'),
 };
 const FILES_AT_ONCE = 50;
-/** es-module-lexer marks `import.meta` with this number. */
-const IMPORT_META = -2;
 
 let compiling: Promise<ReadonlySet<string>> | undefined;
 
@@ -38,7 +36,7 @@ export function compiledSources(): Plugin {
     async resolveId(specifier, importer) {
       if (importer === undefined || !importer.endsWith('.ts')) return undefined;
       // In watch mode, Vitest must see all imports, because it repeats the tests that depend on a changed file.
-      if (isWatching) return REPLACED[specifier];
+      if (isWatching) return replacementOf(specifier, importer);
       const source = sourceOf(specifier, importer);
       const compiled = await (compiling ??= compileChangedFiles());
       return source !== undefined && compiled.has(source) ? outputOf(source) : undefined;
@@ -48,7 +46,7 @@ export function compiledSources(): Plugin {
 
 /** Returns the paths of all sources that have a compiled file. */
 async function compileChangedFiles(): Promise<ReadonlySet<string>> {
-  await init;
+  await init();
   const packages = readdirSync(join(ROOT, 'packages')).map((name) => join(ROOT, 'packages', name));
   const sources = [...packages, join(ROOT, 'demo')]
     .map((folder) => join(folder, 'src'))
@@ -89,21 +87,21 @@ async function update(source: string, settingsMs: number): Promise<void> {
 async function compile(source: string): Promise<string> {
   let { code } = await transform(readFileSync(source, 'utf8'), {
     loader: 'ts',
-    target: 'node20.20',
+    target: 'node26',
     sourcefile: source,
     sourcemap: 'inline',
     sourcesContent: false,
     tsconfigRaw: { compilerOptions: { verbatimModuleSyntax: true } },
   });
   const meta = { url: pathToFileURL(source).href, filename: source, dirname: dirname(source) };
-  for (const { n: specifier, s: start, e: end, d: kind } of parse(code)[0].toReversed()) {
+  for (const { specifier, start, end, type } of parse(code)[0].toReversed()) {
     const put = (text: string): string => (code = code.slice(0, start) + text + code.slice(end));
-    if (kind === IMPORT_META) put(`(${JSON.stringify(meta)})`);
-    const target = specifier === undefined ? undefined : sourceOf(specifier, source);
+    if (type === 'import-meta') put(`(${JSON.stringify(meta)})`);
+    const target = specifier ? sourceOf(specifier, source) : undefined;
     if (target === undefined) continue;
     const { href } = pathToFileURL(target.endsWith('.ts') ? outputOf(target) : target);
     // For a dynamic import, the range includes the quotation marks.
-    put(kind < 0 ? href : JSON.stringify(href));
+    put(type === 'dynamic' ? JSON.stringify(href) : href);
   }
   return code;
 }
@@ -111,13 +109,17 @@ async function compile(source: string): Promise<string> {
 /** Returns the file of the checkout that an import means, or undefined for a library. */
 function sourceOf(specifier: string, importer: string): string | undefined {
   if (specifier.startsWith('.')) return resolve(dirname(importer), specifier);
-  if (!/^(@odradek\/|#)/.test(specifier)) return REPLACED[specifier];
+  if (!/^(@odradek\/|#)/.test(specifier)) return replacementOf(specifier, importer);
   try {
     return createRequire(importer).resolve(specifier);
   } catch {
     return undefined; // The test that imports this module will fail with Node's message.
   }
 }
+
+/** A replacement gets the library itself. */
+const replacementOf = (specifier: string, importer: string): string | undefined =>
+  REPLACED[specifier] === importer ? undefined : REPLACED[specifier];
 
 const outputOf = (source: string): string =>
   join(OUTPUT, relative(ROOT, source).replace(/\.ts$/, '.mjs'));

@@ -2,10 +2,8 @@
  * Replaces the library `fast-check` in the unit tests (vitest.config.ts), so that the property tests use the seed of
  * the test run. The seed comes from the environment variable TEST_SEED, or else is fixed.
  */
-import { createRequire } from 'node:module';
-import type * as FastCheck from 'fast-check';
+import { configureGlobal } from 'fast-check';
 
-const { default: fc } = createRequire(import.meta.url)('fast-check') as typeof FastCheck;
-fc.configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? process.env['FIXED_SEED']) });
+configureGlobal({ seed: Number(process.env['TEST_SEED'] ?? process.env['FIXED_SEED']) });
 
-export default fc;
+export * from 'fast-check';

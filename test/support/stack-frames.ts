@@ -36,7 +36,8 @@ export class MapWithSources {
     };
     this.#map = new SourceMap(payload);
     for (const { sources, sourcesContent } of payload.sections?.map((it) => it.map) ?? [payload])
-      for (const [at, source] of sources.entries()) this.#texts.set(source, sourcesContent[at]);
+      for (const [at, source] of sources.entries())
+        if (source !== null) this.#texts.set(source, sourcesContent[at] ?? undefined);
   }
 
   /** Throws if the map lacks the position, or the text of its source. */

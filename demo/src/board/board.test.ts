@@ -2,7 +2,7 @@
  * Tests the demo's board, on which users add, edit and move cards. This file also tests how a card gets its position, a
  * string that determines the card's place in its column.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Board, cardsIn } from './board.ts';
 import type { ColumnId } from './columns.ts';
@@ -47,13 +47,13 @@ describe('a board', () => {
   });
 });
 
-it('there is a position between any two cards, also if some have the same position', () => {
+it('there is a position between any two cards, also if some have the same position', async () => {
   const insertion = fc.record({
     at: fc.nat(20),
     random: fc.double({ min: 0, max: 0.999, noNaN: true }),
     isRepeated: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(insertion, { maxLength: 60 }), (insertions) => {
       let positions: readonly string[] = [];
       for (const { at, random, isRepeated } of insertions) {

@@ -6,7 +6,7 @@ import * as zlib from 'node:zlib';
 import { CompressionError } from '@odradek/ports';
 import type { Compression, CompressionName } from '@odradek/ports';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createNodeCompression } from './node.ts';
 import { createPortableCompression } from './portable.ts';
@@ -87,8 +87,8 @@ const kindOf = (work: () => unknown): string => {
 const same = (left: Uint8Array, right: Uint8Array) => Buffer.compare(left, right) === 0;
 
 describe.each(codecs)('%s', (name, codec) => {
-  it('returns the original bytes up to the limit, and reports larger ones', () => {
-    fc.assert(
+  it('returns the original bytes up to the limit, and reports larger ones', async () => {
+    await fc.assert(
       fc.property(content, (bytes) => {
         const small = codec.compress(bytes);
         expect(same(codec.decompress(small, bytes.length), bytes)).toBe(true);
@@ -131,8 +131,8 @@ describe.each(codecs)('%s', (name, codec) => {
     expect(same(again, bytes)).toBe(true);
   });
 
-  it('throws no other error than a CompressionError for random bytes', () => {
-    fc.assert(
+  it('throws no other error than a CompressionError for random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 1, maxLength: 100 }), (bytes) => {
         expect(['corrupt', 'tooLarge', 'accepted']).toContain(
           kindOf(() => codec.decompress(bytes, 1 << 16)),
@@ -171,10 +171,10 @@ describe.each(codecs)('%s', (name, codec) => {
     }
   });
 
-  it('never returns more than the limit for altered data', () => {
+  it('never returns more than the limit for altered data', async () => {
     const bytes = noise(3000).map((byte) => byte & 7);
     const small = codec.compress(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat({ max: small.length - 1 }), fc.integer({ min: 0, max: 255 })), {
           minLength: 1,
@@ -195,8 +195,8 @@ describe.each(codecs)('%s', (name, codec) => {
 });
 
 describe.each(['gzip', 'snappy', 'lz4', 'zstd'] as const)('%s', (codec) => {
-  it('can be exchanged between Node and browsers', () => {
-    fc.assert(
+  it('can be exchanged between Node and browsers', async () => {
+    await fc.assert(
       fc.property(content, (bytes) => {
         const { length } = bytes;
         expect(same(portable.decompress(codec, node.compress(codec, bytes), length), bytes)).toBe(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { crc32cJs, offset, producerEpoch, producerId } from '@odradek/protocol';
 import { everyNth, seededRandom } from '@odradek/ports/testing';
@@ -184,8 +184,8 @@ describe('checkpoint files', () => {
 });
 
 describe('files with random content', () => {
-  it('are loaded within the bounds of their segment or refused, without an exception', () => {
-    fc.assert(
+  it('are loaded within the bounds of their segment or refused, without an exception', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(2_000), (bytes, size) => {
         const offsets = OffsetIndex.load(offset(50), bytes.slice(), size);
         if (offsets !== undefined) {
@@ -269,8 +269,8 @@ describe('leader epochs', () => {
 });
 
 describe('the map of keys', () => {
-  it('behaves like a Map up to its memory limit', () => {
-    fc.assert(
+  it('behaves like a Map up to its memory limit', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 6 }), { maxLength: 400 }),
         fc.nat(20_000),

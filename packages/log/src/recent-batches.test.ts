@@ -1,7 +1,7 @@
 import { crc32cJs, leaderEpoch } from '@odradek/protocol';
 import { createMemoryVolume } from '@odradek/storage/memory';
 import { seededRandom } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeRecentBatches, encodeRecentBatches } from './recent-batches.ts';
 import { batchOf, openLog } from './testing/fixture.ts';
@@ -59,8 +59,8 @@ describe('the file of recent batches', () => {
     });
   });
 
-  it('is ignored if a bit is wrong or the end is missing', () => {
-    fc.assert(
+  it('is ignored if a bit is wrong or the end is missing', async () => {
+    await fc.assert(
       fc.property(fc.nat(bytes.length - 1), fc.nat(7), (at, bit) => {
         const damaged = bytes.slice();
         damaged[at]! ^= 1 << bit;

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type KeyPairKeyObjectResult } from 'node:crypto';
+import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -108,7 +108,7 @@ describe('a signed token', () => {
 describe('the algorithm', () => {
   const ALGORITHMS = ['RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES384', 'ES512', 'EdDSA'];
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const pairOf = (alg: string): KeyPairKeyObjectResult =>
+  const pairOf = (alg: string): { publicKey: KeyObject; privateKey: KeyObject } =>
     alg === 'EdDSA'
       ? generateKeyPairSync('ed25519')
       : alg.startsWith('ES')

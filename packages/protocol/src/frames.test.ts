@@ -1,5 +1,5 @@
 /** Tests how a stream of bytes is split into the frames of Kafka's protocol. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedFrame } from './bytes/malformed-frame.ts';
 import { frame, FrameReader, FrameTooLarge } from './frames.ts';
@@ -29,10 +29,10 @@ function reader(frameBytesMax = 1_000_000): { frames: Received[]; reader: FrameR
 }
 
 describe('a stream of frames', () => {
-  it('is the same for any chunk boundaries', () => {
+  it('is the same for any chunk boundaries', async () => {
     const sizes = fc.array(fc.oneof(fc.nat({ max: 20 }), fc.nat({ max: 3000 })), { maxLength: 20 });
     const cuts = fc.array(fc.oneof(fc.nat({ max: 8 }), fc.nat({ max: 2000 })), { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, cuts, (frameSizes, chunkSizes) => {
         const payloads = frameSizes.map((size, i) => new Uint8Array(size).fill(i + 1));
         const stream = Buffer.concat(payloads.flatMap((payload) => frame([payload])));

@@ -1,5 +1,5 @@
 import { ErrorCode, offset, type Offset } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Acknowledgements } from './acknowledgements.ts';
 
@@ -29,8 +29,8 @@ const aStep: fc.Arbitrary<Step> = fc.oneof(
 );
 
 describe('acknowledgements', () => {
-  it('answer each request once, when its offset is reached, the lowest offset first', () => {
-    fc.assert(
+  it('answer each request once, when its offset is reached, the lowest offset first', async () => {
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 120 }), (steps) => {
         const queue = new Acknowledgements();
         const answers: string[] = [];

@@ -1,13 +1,13 @@
 import { nodeId, offset, type NodeId } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { nextHighWatermark } from './high-watermark.ts';
 
 const anEnd = fc.option(fc.nat(100).map(offset), { nil: undefined });
 
 describe('the high watermark of a leader', () => {
-  it('covers what every in-sync replica has, and never moves back', () => {
-    fc.assert(
+  it('covers what every in-sync replica has, and never moves back', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(100).map(offset),
         fc.dictionary(fc.nat(6).map(String), anEnd),

@@ -1,6 +1,6 @@
 /** Tests how a partition replica appends, acknowledges and reads records. The tests give the replica a fake log. */
 import { ErrorCode, leaderEpoch, nodeId, offset } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { PartitionAssignment } from './assignment.ts';
 import type { RequiredAcks } from './appending.ts';
@@ -180,7 +180,7 @@ describe('a produce request', () => {
 });
 
 describe('the offsets of a leader', () => {
-  it('advance with the flush, answer requests in order, and acknowledge nothing beyond them', () => {
+  it('advance with the flush, answer requests in order, and acknowledge nothing beyond them', async () => {
     const aStep = fc.oneof(
       fc.record({
         do: fc.constant('append' as const),
@@ -192,7 +192,7 @@ describe('the offsets of a leader', () => {
         part: fc.double({ min: 0, max: 1, noNaN: true }),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(aStep, { maxLength: 60 }), (steps) => {
         const { log, replica } = leader();
         const answered: { acks: number; nextOffset: number }[] = [];
@@ -384,8 +384,8 @@ describe('the end offset of an epoch', () => {
     expect(replica.endOffsetForEpoch(-1)).toEqual({ epoch: -1, endOffset: -1 });
   });
 
-  it('is the same as if the log had an entry for the start of the leader’s epoch', () => {
-    fc.assert(
+  it('is the same as if the log had an entry for the start of the leader’s epoch', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(6), { maxLength: 12 }).map((it) => it.toSorted((a, b) => a - b)),
         fc.integer({ min: 0, max: 4 }),

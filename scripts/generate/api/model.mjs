@@ -18,8 +18,9 @@ export function readDeclarations(code) {
       for (const { local, exported: as } of statement.specifiers) exported.set(as.name, local.name);
     const node = statement.declaration ?? statement;
     const name = node.id?.name ?? node.declarations?.[0].id.name;
-    if (name !== undefined && !declared.has(name))
-      declared.set(name, declarationOf(source, name, node, statement));
+    if (name === undefined) continue;
+    if (node !== statement) exported.set(name, name);
+    if (!declared.has(name)) declared.set(name, declarationOf(source, name, node, statement));
   }
   for (const it of declared.values())
     if (it.heritage === `${it.name}Base`) includeBase(it, declared.get(it.heritage));
@@ -95,14 +96,8 @@ function textOf({ code }, node) {
   return plain(withCommentsAbove(unindented));
 }
 
-/**
- * In a union, the bundler prints a doc comment at the end of the previous line, where it seems to describe the previous
- * member. This function gives each such comment its own line, above the member that it describes.
- */
-const withCommentsAbove = (text) =>
-  text
-    .replaceAll(/^( *)(\S.*;) (\/\*\*.*\*\/)$/gm, '$1$2\n$1$3')
-    .replaceAll(/^( *)\} (\/\*\*.*\*\/) \| \{$/gm, '$1}\n$1$2\n$1| {');
+/** In a union, the bundler prints the bar in front of a member's comment. This function moves it to the member. */
+const withCommentsAbove = (text) => text.replaceAll(/ \|\n( *\/\*\*.*\*\/\n *)/g, '\n$1| ');
 
 /** Restores names that the bundler has changed: `Name$1`, `_$module.Name`, and the default parameter of Uint8Array. */
 const plain = (text) =>

@@ -1,7 +1,7 @@
 /** Generates a list of operations from a seed, runs it on the model and on the product, and shrinks it if they differ. */
 import { messageOf } from '@odradek/ports/errors';
 import { SeededRandom, type NewStorage } from '@odradek/simulator/testing/rooms';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EVENTS } from './events.ts';
 import { Model, ROOMS, USERS } from './model.ts';
 import { misjudged } from './other-release.ts';
@@ -146,13 +146,10 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
       await site.closeStores();
     }
   });
-  const { failed, errorInstance } = await fc.check(property, {
-    seed,
-    numRuns: 1,
-    unbiased: true,
-    endOnFailure: !shrinks,
+  const parameters = { seed, numRuns: 1, plugins: [fc.unbiased()], endOnFailure: !shrinks };
+  await fc.assert(property, parameters).catch((error: unknown) => {
+    if (failure === undefined) throw error;
   });
-  if (failed && failure === undefined) throw errorInstance;
   return failure;
 }
 

@@ -1,5 +1,5 @@
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readMessage } from '../v1/read-message.ts';
 import { writeMessage } from '../v1/write-message.ts';
@@ -55,8 +55,8 @@ function encoded(message: Message): Uint8Array {
 }
 
 describe('a value', () => {
-  it('is decoded as it was encoded', () => {
-    fc.assert(
+  it('is decoded as it was encoded', async () => {
+    await fc.assert(
       fc.property(
         value,
         (given) => void expect(readValue(new ByteReader(encodeValue(given)))).toEqual(given),
@@ -64,8 +64,8 @@ describe('a value', () => {
     );
   });
 
-  it('is refused if it is cut off', () => {
-    fc.assert(
+  it('is refused if it is cut off', async () => {
+    await fc.assert(
       fc.property(value, fc.nat(), (given, cut) => {
         const bytes = encodeValue(given);
         expect(() => readValue(new ByteReader(bytes.subarray(0, cut % bytes.length)))).toThrow(/./);
@@ -75,8 +75,8 @@ describe('a value', () => {
 });
 
 describe('a message in a record', () => {
-  it('keeps the values and types of its properties, annotations and footer', () => {
-    fc.assert(
+  it('keeps the values and types of its properties, annotations and footer', async () => {
+    await fc.assert(
       fc.property(table, table, table, (properties, annotations, footer) => {
         const body = { kind: 'data', bytes: Uint8Array.of(255) } as const;
         const message = { fields: new Map(), properties, annotations, footer, body };
@@ -85,8 +85,8 @@ describe('a message in a record', () => {
     );
   });
 
-  it('keeps the encoding of a typed body', () => {
-    fc.assert(
+  it('keeps the encoding of a typed body', async () => {
+    await fc.assert(
       fc.property(value, (body) => {
         const message = readMessage(encodeValue(described(AMQP_VALUE, body)));
         expect(encoded(stored(message))).toEqual(encoded(message));
@@ -119,7 +119,7 @@ describe('a record of a Kafka client', () => {
     });
   });
 
-  it('can be sent whatever its headers contain', () => {
+  it('can be sent whatever its headers contain', async () => {
     const bytes = fc.oneof(
       fc.constant(null),
       fc.uint8Array(),
@@ -143,7 +143,7 @@ describe('a record of a Kafka client', () => {
       value: bytes,
       headers: fc.array(fc.record({ key, value: bytes })),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         record,
         (given) => void expect(readMessage(encoded(fromRecord(given)))).toHaveProperty('body'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseBrokerConfig } from './broker-config.ts';
 import { parseEnvironment } from './environment.ts';
@@ -57,13 +57,13 @@ describe('a .properties file', () => {
     ).toEqual(['server.properties line 3', 'server.properties line 5']);
   });
 
-  it("reads any key and value that are escaped by Java's rules", () => {
+  it("reads any key and value that are escaped by Java's rules", async () => {
     const escape = (text: string): string =>
       text.replace(
         /[\\=:#!\s]/g,
         (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`,
       );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string({ minLength: 1 }), fc.string(), (key, value) => {
         expect(pairs(`${escape(key)}=${escape(value)}`)).toEqual([[key, value]]);
       }),

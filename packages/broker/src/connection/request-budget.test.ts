@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RequestBudget } from './request-budget.ts';
 
@@ -103,12 +103,12 @@ describe('the request budget of all connections', () => {
     expect(budget.reserveResponse(1000)).toBe(100);
   });
 
-  it('is empty after everything is released, in any order', () => {
+  it('is empty after everything is released, in any order', async () => {
     const aRequest = fc.record({ bytes: fc.nat(40), isParked: fc.boolean(), answer: fc.nat(500) });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(aRequest, { maxLength: 30 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (requests, order) => {
           const budget = budgetOf();
           const back = requests.map(({ bytes, isParked, answer }) => {

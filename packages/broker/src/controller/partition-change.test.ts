@@ -1,6 +1,6 @@
 import { nodeId, type NodeId } from '@odradek/protocol';
 import { elrOf, offlineOf, type PartitionAssignment } from '@odradek/replication';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { partitionOf, type Partition } from '../testing/image-of.ts';
 import { changePartition, type PartitionUpdate } from './partition-change.ts';
@@ -179,8 +179,8 @@ describe('a partition with random changes', () => {
     node: fc.constantFrom(1, 2, 3),
   });
 
-  it('never elects a leader without every committed record, except in an unclean recovery', () => {
-    fc.assert(
+  it('never elects a leader without every committed record, except in an unclean recovery', async () => {
+    await fc.assert(
       fc.property(
         fc.array(step, { maxLength: 40 }),
         fc.constantFrom(1, 2, 3),

@@ -1,5 +1,5 @@
 import { nodeId, type NodeId } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../testing/test-broker.ts';
 import { initialAssignment, placeReplicas, type PlaceableBroker } from './placement.ts';
@@ -22,8 +22,8 @@ const countBy = (nodes: readonly number[]): number[] => {
 };
 
 describe('the replicas of a new topic', () => {
-  it('are on brokers of the cluster, each at most once for a partition', () => {
-    fc.assert(
+  it('are on brokers of the cluster, each at most once for a partition', async () => {
+    await fc.assert(
       fc.property(aCluster, ({ brokers, count, factor, seed }) => {
         const placed = placeReplicas(
           brokers.map(up),
@@ -43,8 +43,8 @@ describe('the replicas of a new topic', () => {
     );
   });
 
-  it('are spread evenly: the numbers of partitions that brokers lead differ by at most one', () => {
-    fc.assert(
+  it('are spread evenly: the numbers of partitions that brokers lead differ by at most one', async () => {
+    await fc.assert(
       fc.property(aCluster, ({ brokers, count, factor, seed }) => {
         const placed = placeReplicas(
           brokers.map(up),
@@ -59,8 +59,8 @@ describe('the replicas of a new topic', () => {
     );
   });
 
-  it('are also spread evenly among the partitions that are added to a topic later', () => {
-    fc.assert(
+  it('are also spread evenly among the partitions that are added to a topic later', async () => {
+    await fc.assert(
       fc.property(
         aCluster,
         fc.integer({ min: 1, max: 30 }),
@@ -80,8 +80,8 @@ describe('the replicas of a new topic', () => {
     );
   });
 
-  it('are spread evenly over as many racks as possible', () => {
-    fc.assert(
+  it('are spread evenly over as many racks as possible', async () => {
+    await fc.assert(
       fc.property(
         aCluster,
         fc.array(fc.constantFrom('a', 'b', 'c', null), { minLength: 9, maxLength: 9 }),
@@ -104,8 +104,8 @@ describe('the replicas of a new topic', () => {
     );
   });
 
-  it('use fenced brokers only if there are too few live ones, and never as leaders', () => {
-    fc.assert(
+  it('use fenced brokers only if there are too few live ones, and never as leaders', async () => {
+    await fc.assert(
       fc.property(aCluster, fc.nat(8), ({ brokers, count, factor, seed }, down) => {
         const upCount = Math.max(1, brokers.length - down);
         const some = brokers.map((it, i) => ({ ...up(it), fenced: i >= upCount }));

@@ -3,7 +3,7 @@
  * of a benchmark sends, the new offsets of a group after a reset, and the rates in `odradek top`. Also tests the parser
  * for options that select partitions.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shareOf } from './bench/bench.ts';
 import { targetOffset } from './group/reset.ts';
@@ -21,8 +21,8 @@ describe('a collection of latencies', () => {
     expect(latencies.percentiles()).toEqual({ p50: 500, p99: 990, p999: 999, max: 1000 });
   });
 
-  it('merges the samples of several clients', () => {
-    fc.assert(
+  it('merges the samples of several clients', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(1000), { minLength: 1 }), fc.array(fc.nat(1000)), (a, b) => {
         const of = (samples: readonly number[]): Latencies => {
           const latencies = new Latencies();
@@ -47,8 +47,8 @@ describe('a collection of latencies', () => {
 });
 
 describe('shares', () => {
-  it('have the right sum, and differ by at most one', () => {
-    fc.assert(
+  it('have the right sum, and differ by at most one', async () => {
+    await fc.assert(
       fc.property(fc.nat(1000), fc.integer({ min: 1, max: 20 }), (total, clients) => {
         const shares = Array.from({ length: clients }, (_, index) =>
           shareOf(total, clients, index),

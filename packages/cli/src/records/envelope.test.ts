@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { envelopeOf, recordOf } from './envelope.ts';
 
@@ -6,8 +6,8 @@ const bytes = () => fc.uint8Array({ maxLength: 20 });
 const nullable = () => fc.option(bytes(), { nil: null });
 
 describe('an envelope', () => {
-  it('keeps key, value, headers and timestamp of a record, for any bytes', () => {
-    fc.assert(
+  it('keeps key, value, headers and timestamp of a record, for any bytes', async () => {
+    await fc.assert(
       fc.property(
         nullable(),
         nullable(),

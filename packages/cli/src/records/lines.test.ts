@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { indexOfBytes, linesOf } from './lines.ts';
 
@@ -31,8 +31,8 @@ describe('lines', () => {
 });
 
 describe('a separator', () => {
-  it('is found at its first occurrence', () => {
-    fc.assert(
+  it('is found at its first occurrence', async () => {
+    await fc.assert(
       fc.property(fc.string(), fc.string({ minLength: 1 }), (text, part) => {
         const [bytes, wanted] = [Buffer.from(text), Buffer.from(part)];
         expect(indexOfBytes(bytes, wanted)).toBe(bytes.indexOf(wanted));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   buildBatch,
@@ -90,11 +90,11 @@ describe('fetched records', () => {
 });
 
 describe('the offset tracker', () => {
-  it('allows to commit up to the first unprocessed record, in whatever order records are processed', () => {
-    fc.assert(
+  it('allows to commit up to the first unprocessed record, in whatever order records are processed', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.integer({ min: 0, max: 5000 }), { minLength: 1, maxLength: 200 }),
-        fc.infiniteStream(fc.nat()),
+        fc.iterator(fc.nat(), { minLength: Infinity }),
         (places, randomness) => {
           const offsets = places.toSorted((a, b) => a - b);
           const tracker = new OffsetTracker(0);
@@ -103,7 +103,7 @@ describe('the offset tracker', () => {
           const left = [...offsets];
           expect(tracker.committable).toBe(offsets[0]);
           while (left.length > 0) {
-            const [finished] = left.splice(randomness.next().value % left.length, 1);
+            const [finished] = left.splice(randomness.next().value! % left.length, 1);
             tracker.finished(finished!);
             expect(tracker.committable).toBe(left[0] ?? 6000);
             expect(tracker.hasUnprocessed).toBe(left.length > 0);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import * as theirs from 'kafkajs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '@odradek/ports/testing';
@@ -19,8 +19,8 @@ describe.each(['DefaultPartitioner', 'LegacyPartitioner', 'JavaCompatiblePartiti
     const ours = Partitioners[name]();
     const reference = theirs.Partitioners[name]();
 
-    it('chooses the same partition as KafkaJS for every key', () => {
-      fc.assert(
+    it('chooses the same partition as KafkaJS for every key', async () => {
+      await fc.assert(
         fc.property(
           fc.oneof(fc.string(), fc.uint8Array({ maxLength: 64 })),
           fc.integer({ min: 1, max: 50 }),

@@ -3,7 +3,7 @@
  * the sender's state. Each record must get exactly one result (sent or refused), and the records of each partition must
  * stay in order. Both rules must hold for any sequence of server responses.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { OutboxEntry } from './entry.ts';
 import { EMPTY_LEDGER, heldFrom, replay } from './ledger.ts';
@@ -38,8 +38,8 @@ const answers = fc.array(fc.constantFrom<Answer>('takes', 'takes', 'tooLarge', '
 });
 
 describe('the ledger', () => {
-  it('gives every entry one result, in order, with sequence numbers without gaps', () => {
-    fc.assert(
+  it('gives every entry one result, in order, with sequence numbers without gaps', async () => {
+    await fc.assert(
       fc.property(kinds, answers, (all, script) => {
         const entries = all.map((kind, index) => entry(index, kind));
         const logs = new Map<number, number[]>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { pack, unpack } from './packed-offsets.ts';
 
@@ -7,8 +7,8 @@ const rising = fc
   .map((offsets) => offsets.sort((a, b) => a - b));
 
 describe('encoded offsets', () => {
-  it('are decoded to the original offsets', () => {
-    fc.assert(
+  it('are decoded to the original offsets', async () => {
+    await fc.assert(
       fc.property(rising, (offsets) => {
         expect(unpack(pack(offsets) as string)).toEqual(offsets);
       }),

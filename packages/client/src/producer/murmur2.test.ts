@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8Encode } from '@odradek/protocol';
 import { murmur2, partitionOfKey } from './murmur2.ts';
@@ -24,11 +24,11 @@ describe('murmur2', () => {
     }
   });
 
-  it('gives the same partition as the Java-compatible partitioner of KafkaJS', () => {
+  it('gives the same partition as the Java-compatible partitioner of KafkaJS', async () => {
     const theirs = createRequire(import.meta.url)(
       'kafkajs/src/producer/partitioners/default/murmur2',
     ) as (key: Buffer) => number;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (key) => {
         expect(partitionOfKey(key, 1 << 20)).toBe(
           (theirs(Buffer.from(key)) & 0x7fffffff) % (1 << 20),

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BatchView, ErrorCode, recordsIn, utf8Decode, utf8Encode } from '@odradek/protocol';
 import { Cluster } from '../cluster/cluster.ts';
 import {

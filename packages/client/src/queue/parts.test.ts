@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   AcknowledgeType,
@@ -41,8 +41,8 @@ describe('the outcomes of a partition', () => {
     expect(acknowledgements.isEmpty).toBe(true);
   });
 
-  it('are repeated in halves until only the refused ones are left', () => {
-    fc.assert(
+  it('are repeated in halves until only the refused ones are left', async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.nat(60), { minLength: 1 }),
         fc.uniqueArray(fc.nat(60)),
@@ -101,8 +101,8 @@ describe('a delivery', () => {
     maxLength: 5,
   });
 
-  it('returns each acquired record once, and reports others as gaps only if a received batch covers them', () => {
-    fc.assert(
+  it('returns each acquired record once, and reports others as gaps only if a received batch covers them', async () => {
+    await fc.assert(
       fc.property(batches, ranges, (kept, places) => {
         const present = kept.flatMap((list, at) => list.map((each) => 5 * at + each));
         const bytes = kept.map((list, at) => compactedBatch(5 * at, list));

@@ -1,5 +1,5 @@
 /** Tests the order in which the console lists the records of several partitions. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ReadingOrder } from './reading-order.ts';
 
@@ -12,8 +12,8 @@ const cutsOf = (start: readonly number[], sizes: readonly (readonly number[])[])
 };
 
 describe('the reading order', () => {
-  it('contains each offset of each partition exactly once, and finds the piece of a row', () => {
-    fc.assert(
+  it('contains each offset of each partition exactly once, and finds the piece of a row', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.nat(1000), { minLength: 1, maxLength: 5 }),
         fc.array(fc.array(fc.nat(900), { minLength: 5, maxLength: 5 }), { maxLength: 3 }),

@@ -14,7 +14,7 @@
 import assert from 'node:assert/strict';
 import { batchesIn, ErrorCode, recordsIn } from '@odradek/protocol';
 import { runs, seededRandom } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import { OffsetsImage } from '../offsets/offsets-image.ts';
 import type { ImageRecord } from '../groups/records/records.ts';

@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import { describeGroup, startBroker, stateOf, untilStable } from '../testing/consumer-group.ts';
 import type { FakeBroker } from '../testing/fake-broker.ts';

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import { ErrorCode } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import { ClassicMember } from '../testing/classic-member.ts';
 import { describeGroup, startBroker } from '../testing/consumer-group.ts';

@@ -4,7 +4,7 @@
  */
 import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeRecord, encodeRecord } from '../all-kinds/records.ts';
 import type { ConsumerGroupRecord, MemberSubscription } from './group-records.ts';
@@ -144,7 +144,7 @@ describe('records of consumer groups', () => {
     });
   });
 
-  it('decode whatever was encoded', () => {
+  it('decode whatever was encoded', async () => {
     const text = fc.string({ unit: 'binary', maxLength: 5 });
     const nullable = fc.option(text);
     const member = fc.record({
@@ -163,7 +163,7 @@ describe('records of consumer groups', () => {
         }),
       ),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(member, (value) => {
         const record = { type: 'consumerGroupMember', groupId, memberId, value } as const;
         const encoded = encodeRecord(record);

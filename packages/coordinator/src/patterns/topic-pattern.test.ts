@@ -1,5 +1,5 @@
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { compileCost } from './compile-cost.ts';
 import { PatternError } from './pattern-error.ts';
@@ -56,7 +56,7 @@ describe('a topic pattern', () => {
     expect(() => new TopicPattern(pattern)).toThrow(reason);
   });
 
-  it('selects the same topics as a JavaScript expression', () => {
+  it('selects the same topics as a JavaScript expression', async () => {
     const atom = fc.constantFrom('a', 'b', '.', '[ab]', '[^a]', '\\w', '\\b', '(?:a|b)', 'ab');
     const part = fc.tuple(atom, fc.constantFrom('', '', '*', '+', '?', '{1,2}'));
     const pattern = fc
@@ -64,7 +64,7 @@ describe('a topic pattern', () => {
       // A repeated boundary is an error in JavaScript.
       .map((parts) => parts.map(([it, times]) => (it === '\\b' ? it : it + times)).join(''));
     const topic = fc.string({ unit: fc.constantFrom('a', 'b', '-'), maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(pattern, fc.array(topic, { minLength: 5 }), (text, topics) => {
         const expected = new RegExp(`^(?:${text})$`);
         expect(selected(text, topics)).toEqual(topics.filter((it) => expected.test(it)));
@@ -73,9 +73,9 @@ describe('a topic pattern', () => {
     );
   });
 
-  it('never throws anything but PatternError', () => {
+  it('never throws anything but PatternError', async () => {
     const piece = fc.constantFrom(...'ab()[]{}*+?|^$\\.-,:1Qdpx<>=!P', '(?i', '[[:', '{2');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 12 }), (pieces) => {
         try {
           new TopicPattern(pieces.join('')).matches('abab');
@@ -115,7 +115,7 @@ describe('a topic pattern', () => {
     expect(selected(topics.join('|'), [...topics, 'other'])).toEqual(topics);
   });
 
-  it('is never larger than its estimate', () => {
+  it('is never larger than its estimate', async () => {
     const atom = fc.constantFrom(
       ...'ab.^|',
       '',
@@ -153,7 +153,7 @@ describe('a topic pattern', () => {
           .map((it) => `${it.join('')})`),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(sequence, (text) => {
         try {
           expect(new TopicPattern(text).size).toBeLessThanOrEqual(compileCost(text) + 3);

@@ -1,5 +1,5 @@
 /** Tests how the primitive types of Kafka's protocol, such as numbers and strings, are written and read. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { MalformedFrame } from './malformed-frame.ts';
 import { EMPTY_ELEMENTS_MAX, Reader, SLOTS_MIN } from './reader.ts';
@@ -22,72 +22,72 @@ function roundTrip<T>(write: (writer: Writer) => void, read: (reader: Reader) =>
 const safeInteger = fc.maxSafeInteger();
 
 describe('numbers', () => {
-  it('with a fixed width are big-endian and stay the same when they are written and read', () => {
-    const check = (
+  it('with a fixed width are big-endian and stay the same when they are written and read', async () => {
+    const check = async (
       arbitrary: fc.Arbitrary<number>,
       write: (writer: Writer, value: number) => void,
       read: (reader: Reader) => number,
-    ): void => {
-      fc.assert(
+    ): Promise<void> => {
+      await fc.assert(
         fc.property(arbitrary, (value) => {
           expect(roundTrip((writer) => write(writer, value), read)).toBe(value);
         }),
       );
     };
-    check(
+    await check(
       fc.integer({ min: -128, max: 127 }),
       (w, v) => w.int8(v),
       (r) => r.int8(),
     );
-    check(
+    await check(
       fc.integer({ min: -32768, max: 32767 }),
       (w, v) => w.int16(v),
       (r) => r.int16(),
     );
-    check(
+    await check(
       fc.integer({ min: 0, max: 65535 }),
       (w, v) => w.uint16(v),
       (r) => r.uint16(),
     );
-    check(
+    await check(
       fc.integer(),
       (w, v) => w.int32(v),
       (r) => r.int32(),
     );
-    check(
+    await check(
       fc.nat({ max: 0xffffffff }),
       (w, v) => w.uint32(v),
       (r) => r.uint32(),
     );
-    check(
+    await check(
       safeInteger,
       (w, v) => w.int64(v),
       (r) => r.int64(),
     );
-    check(
+    await check(
       fc.double(),
       (w, v) => w.float64(v),
       (r) => r.float64(),
     );
-    check(
+    await check(
       fc.nat({ max: 0xffffffff }),
       (w, v) => w.unsignedVarint(v),
       (r) => r.unsignedVarint(),
     );
-    check(
+    await check(
       fc.integer(),
       (w, v) => w.varint(v),
       (r) => r.varint(),
     );
-    check(
+    await check(
       safeInteger,
       (w, v) => w.varlong(v),
       (r) => r.varlong(),
     );
   });
 
-  it('with 64 bits have the same bytes as a bigint', () => {
-    fc.assert(
+  it('with 64 bits have the same bytes as a bigint', async () => {
+    await fc.assert(
       fc.property(safeInteger, (value) => {
         const expected = Buffer.alloc(8);
         expected.writeBigInt64BE(BigInt(value));
@@ -107,19 +107,19 @@ describe('numbers', () => {
     expect(() => written((writer) => writer.int64(2 ** 54))).toThrow(UnencodableValue);
   });
 
-  it('as varlongs use zigzag encoding with seven bits per byte', () => {
+  it('as varlongs use zigzag encoding with seven bits per byte', async () => {
     const reference = (value: bigint): number[] => {
       let rest = BigInt.asUintN(64, (value << 1n) ^ (value >> 63n));
       const bytes: number[] = [];
       for (; rest >= 0x80n; rest >>= 7n) bytes.push(Number(rest & 0x7fn) | 0x80);
       return [...bytes, Number(rest)];
     };
-    fc.assert(
+    await fc.assert(
       fc.property(safeInteger, (value) => {
         expect([...written((writer) => writer.varlong(value))]).toEqual(reference(BigInt(value)));
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         const read = new Reader(Uint8Array.from(reference(value))).varlong();
         expect(Math.abs(read - Number(value))).toBeLessThanOrEqual(
@@ -163,9 +163,9 @@ describe('invalid varints', () => {
 });
 
 describe('strings and bytes', () => {
-  it('stay the same in both encodings, and null differs from an empty value', () => {
+  it('stay the same in both encodings, and null differs from an empty value', async () => {
     const text = fc.option(fc.string({ unit: 'grapheme', maxLength: 300 }));
-    fc.assert(
+    await fc.assert(
       fc.property(text, (value) => {
         expect(
           roundTrip(
@@ -207,8 +207,8 @@ describe('strings and bytes', () => {
     expect(none).toEqual([]);
   });
 
-  it('stay the same when the buffer of the writer grows', () => {
-    fc.assert(
+  it('stay the same when the buffer of the writer grows', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(fc.nat({ max: 3000 }), fc.constant(-1))), (lengths) => {
         const writer = new Writer(8);
         const expected: number[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isUtf8, utf8Decode, utf8Encode, utf8Length } from './utf8.ts';
 
@@ -15,8 +15,8 @@ const anyPoints = fc
   .map((points) => String.fromCodePoint(...points));
 
 describe('UTF-8 in JavaScript', () => {
-  it('encodes like the platform, including unpaired surrogates', () => {
-    fc.assert(
+  it('encodes like the platform, including unpaired surrogates', async () => {
+    await fc.assert(
       fc.property(fc.oneof(anyUnits, anyPoints), (text) => {
         expect(Buffer.compare(utf8Encode(text), platformEncode(text))).toBe(0);
         expect(utf8Length(text)).toBe(platformEncode(text).length);
@@ -24,8 +24,8 @@ describe('UTF-8 in JavaScript', () => {
     );
   });
 
-  it('decodes any bytes like the platform', () => {
-    fc.assert(
+  it('decodes any bytes like the platform', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         expect(utf8Decode(bytes)).toBe(platformDecode(bytes));
       }),
@@ -54,7 +54,7 @@ describe('UTF-8 in JavaScript', () => {
 });
 
 describe('isUtf8', () => {
-  it('accepts what a strict TextDecoder does', () => {
+  it('accepts what a strict TextDecoder does', async () => {
     const strict = new TextDecoder('utf-8', { fatal: true });
     const decodes = (bytes: Uint8Array): boolean => {
       try {
@@ -66,7 +66,7 @@ describe('isUtf8', () => {
     const lead = fc.constantFrom(0x7f, 0x80, 0xc1, 0xc2, 0xdf, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xf5);
     const next = fc.constantFrom(0x7f, 0x80, 0x8f, 0x90, 0x9f, 0xa0, 0xbf, 0xc0);
     const sequence = fc.tuple(lead, fc.array(next, { maxLength: 3 }));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sequence, { maxLength: 2 }), (sequences) => {
         const bytes = Uint8Array.from(sequences.flat(2));
         expect(isUtf8(bytes)).toBe(decodes(bytes));

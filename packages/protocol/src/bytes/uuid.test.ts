@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ZERO_UUID } from '../ids.ts';
 import { uuidFromBase64, uuidFromBytes, uuidToBase64, uuidToBytes } from './uuid.ts';
 
 describe('UUIDs', () => {
-  it('stay the same as bytes and as base64', () => {
-    fc.assert(
+  it('stay the same as bytes and as base64', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), (bytes) => {
         const uuid = uuidFromBytes(bytes);
         expect(uuid).toBe(Buffer.from(bytes).toString('hex'));

@@ -3,7 +3,7 @@
  * simple function that computes the checksum bit by bit.
  */
 import native from '@node-rs/crc32';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { CASTAGNOLI } from './crc32c.ts';
 import { createWasmCrc32c, crc32cJs } from './index.ts';
@@ -98,10 +98,10 @@ describe.each(implementations)('CRC-32C, %s', (_, crc32c) => {
         expect.fail(`wrong checksum for ${length} bytes`);
   });
 
-  it('continues from a seed', () => {
+  it('continues from a seed', async () => {
     const bytes = noise(9000);
     const whole = crc32c(bytes);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 9000 }), fc.nat({ max: 9000 }), (one, other) => {
         const [first, second] = one < other ? [one, other] : [other, one];
         const chained = crc32c(

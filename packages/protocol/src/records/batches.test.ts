@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { utf8Encode } from '../bytes/utf8.ts';
 import { crc32cJs } from '../crc32c/index.ts';
@@ -71,8 +71,8 @@ describe('a sequence of batches', () => {
     );
   });
 
-  it('is split or throws MalformedBatch for any bytes', () => {
-    fc.assert(
+  it('is split or throws MalformedBatch for any bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (noise) => {
         try {
           for (const batch of batchesIn(noise))

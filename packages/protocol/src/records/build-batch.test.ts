@@ -3,7 +3,7 @@
  * @platformatic/kafka.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 // @ts-expect-error KafkaJS has no types for its internal modules.
 import { RecordBatch as kafkajsBatch } from 'kafkajs/src/protocol/recordBatch/v0/index.js';
 // @ts-expect-error
@@ -52,8 +52,8 @@ const contentsOf = (each: {
 });
 
 describe('a new batch', () => {
-  it('contains its records and header fields', () => {
-    fc.assert(
+  it('contains its records and header fields', async () => {
+    await fc.assert(
       fc.property(
         records,
         fc.maxSafeInteger(),
@@ -151,8 +151,8 @@ describe('a new batch', () => {
     );
   });
 
-  it('has the same bytes as the batch of @platformatic/kafka for the same records', () => {
-    fc.assert(
+  it('has the same bytes as the batch of @platformatic/kafka for the same records', async () => {
+    await fc.assert(
       fc.property(records, (given) => {
         // @platformatic/kafka shifts the sign by 31 bits instead of 63, so large negative deltas are wrong. The
         // timestamps here are within 2^31 ms.

@@ -1,6 +1,6 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { crc32cJs } from '../crc32c/index.ts';
 import { leaderEpoch, offset } from '../ids.ts';
@@ -176,14 +176,14 @@ describe('the delete horizon', () => {
   });
 });
 
-it('remaining records stay the same for any selection and any delete horizon', () => {
+it('remaining records stay the same for any selection and any delete horizon', async () => {
   const content = fc.option(fc.uint8Array({ maxLength: 20 }), { nil: null });
   const record = fc.record({
     timestampMs: fc.maxSafeInteger().map((ms) => Math.trunc(ms / 2)),
     key: content,
     value: content,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(record, fc.boolean()), { minLength: 1, maxLength: 20 }),
       fc.option(fc.nat({ max: 2 ** 42 }), { nil: undefined }),

@@ -3,7 +3,7 @@
  * the correct error.
  */
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { crc32cJs } from '../crc32c/index.ts';
 import { ErrorCode } from '../error-codes.ts';
@@ -336,8 +336,8 @@ describe('a compressed batch', () => {
 describe('any bytes', () => {
   const good = batchOf(three).bytes;
 
-  it('of a changed batch are accepted or refused, and accepted batches can be read', () => {
-    fc.assert(
+  it('of a changed batch are accepted or refused, and accepted batches can be read', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat({ max: good.length - 1 }), fc.integer({ min: 0, max: 255 })), {
           minLength: 1,
@@ -362,8 +362,8 @@ describe('any bytes', () => {
     );
   });
 
-  it('after a valid header are accepted or refused', () => {
-    fc.assert(
+  it('after a valid header are accepted or refused', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 80 }),
         fc.integer({ min: 1, max: 4 }),

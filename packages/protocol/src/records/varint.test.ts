@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { RecordCursor, varintBytes, varlongBytes, writeVarint, writeVarlong } from './varint.ts';
 
@@ -29,8 +29,8 @@ function zigzagBytes(value: bigint): number[] {
 }
 
 describe('varints', () => {
-  it('use zigzag encoding with seven bits per byte, and stay the same when they are written and read', () => {
-    fc.assert(
+  it('use zigzag encoding with seven bits per byte, and stay the same when they are written and read', async () => {
+    await fc.assert(
       fc.property(int32, (value) => {
         const bytes = new Uint8Array(5);
         const end = writeVarint(bytes, 0, value);
@@ -42,8 +42,8 @@ describe('varints', () => {
     );
   });
 
-  it('can hold every safe integer as a varlong', () => {
-    fc.assert(
+  it('can hold every safe integer as a varlong', async () => {
+    await fc.assert(
       fc.property(safeInteger, (value) => {
         const bytes = new Uint8Array(10);
         const end = writeVarlong(bytes, 0, value);
@@ -55,8 +55,8 @@ describe('varints', () => {
     );
   });
 
-  it('return the nearest double outside the safe integers', () => {
-    fc.assert(
+  it('return the nearest double outside the safe integers', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         const cursor = new RecordCursor(Uint8Array.from(zigzagBytes(value)), 0);
         const read = cursor.varlong();

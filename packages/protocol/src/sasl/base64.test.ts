@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { base64ToBytes, bytesToBase64 } from './base64.ts';
 
-it('base64 is the same as that of Node', () => {
-  fc.assert(
+it('base64 is the same as that of Node', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
       const text = Buffer.from(bytes).toString('base64');
       expect(bytesToBase64(bytes)).toBe(text);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { runs } from '@odradek/ports/testing';
 import { utf8Encode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
@@ -69,8 +69,8 @@ const kindOf = (bytes: Uint8Array): string | undefined => {
 };
 
 describe('an encoded record', () => {
-  it('is decoded to the same record', () => {
-    fc.assert(
+  it('is decoded to the same record', async () => {
+    await fc.assert(
       fc.property(
         record,
         (it) => void expect(decodeRecord(encodeRecord(it), 'a record')).toEqual(it),
@@ -116,8 +116,8 @@ describe('an encoded record', () => {
     expect(kindOf(Uint8Array.of(0x6f, 5, 0, ...new Uint8Array(8), 2, 0))).toBe('corrupt');
   });
 
-  it('never causes another error, whatever its bytes are', () => {
-    fc.assert(
+  it('never causes another error, whatever its bytes are', async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), fc.nat(255), (it, at, byte) => {
         const bytes = encodeRecord(it).slice();
         bytes[at % bytes.length] = byte;

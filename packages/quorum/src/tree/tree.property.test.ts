@@ -2,7 +2,7 @@
  * Tests the metadata tree with random operations. Each operation is applied both to the tree and to a simple model, a
  * Map from paths to nodes, and the two are compared.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { runs } from '@odradek/ports/testing';
 import { offset, utf8Decode, utf8Encode } from '@odradek/protocol';
 import { describe, expect, it } from 'vitest';
@@ -299,9 +299,9 @@ const run = (
 const RUNS = runs(40);
 
 describe('the tree after a random history', () => {
-  it('decides like the model, with any number of uncommitted decisions', () => {
+  it('decides like the model, with any number of uncommitted decisions', async () => {
     let answered = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(history, (steps) => {
         const pipeline = run(
           steps,
@@ -320,8 +320,8 @@ describe('the tree after a random history', () => {
     expect(answered / RUNS).toBeGreaterThan(6);
   });
 
-  it('is the same after a snapshot and the rest of the log as after the whole log', () => {
-    fc.assert(
+  it('is the same after a snapshot and the rest of the log as after the whole log', async () => {
+    await fc.assert(
       fc.property(history, fc.nat(), (steps, cut) => {
         const pipeline = run(steps, () => {});
         pipeline.commit(Infinity);

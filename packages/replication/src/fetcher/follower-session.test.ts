@@ -1,5 +1,5 @@
 import { ErrorCode, leaderEpoch, offset, type FetchResponse, type Uuid } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   FollowerSession,
@@ -91,13 +91,13 @@ describe('a follower’s fetch session', () => {
     }
   });
 
-  it('gives the leader exactly the fetched partitions, whatever messages are lost', () => {
+  it('gives the leader exactly the fetched partitions, whatever messages are lost', async () => {
     const set = fc.uniqueArray(fc.tuple(fc.nat(1), fc.nat(3), fc.nat(4)), {
       selector: ([topic, partition]) => `${topic}:${partition}`,
       maxLength: 6,
     });
     const outcome = fc.constantFrom('answered', 'answerLost', 'requestLost', 'sessionLost');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(set, outcome), { maxLength: 20 }), (rounds) => {
         const session = new FollowerSession();
         let known = new Map<string, number>();

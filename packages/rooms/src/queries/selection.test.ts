@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { QueryOptions } from './api.ts';
 import { indexKeyOf } from './index-key.ts';
@@ -26,9 +26,9 @@ const selects = (where: object, row: object): boolean =>
   );
 
 describe('index keys', () => {
-  it('sort by each field, and then by key', () => {
+  it('sort by each field, and then by key', async () => {
     const row = fc.record({ a: value, b: value, key: text });
-    fc.assert(
+    await fc.assert(
       fc.property(row, row, (one, other) => {
         const [first, second] = [one, other].map((it) => indexKeyOf(['a', 'b'], it.key, it));
         expect(compare(first, second)).toBe(
@@ -64,9 +64,9 @@ describe('index keys', () => {
 });
 
 describe('a selection', () => {
-  it('has the values of its bound’s type on one side of it', () => {
+  it('has the values of its bound’s type on one side of it', async () => {
     const signs = { gt: [1], gte: [0, 1], lt: [-1], lte: [-1, 0] };
-    fc.assert(
+    await fc.assert(
       fc.property(
         value,
         value,
@@ -82,8 +82,8 @@ describe('a selection', () => {
     );
   });
 
-  it('is the same after the way through its name', () => {
-    fc.assert(
+  it('is the same after the way through its name', async () => {
+    await fc.assert(
       fc.property(fc.array(value), value, (list, a) => {
         const selection = selectionOf(rows, { index: 'both', where: { a: { in: list } } }, 5);
         expect(selectionIn(nameOf('work', selection))).toEqual(selection);

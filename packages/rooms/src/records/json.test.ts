@@ -1,5 +1,5 @@
 import { utf8Encode } from '@odradek/protocol/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { copyOfJson, countFields, problemOfJson, shapeOf } from './json.ts';
 
@@ -18,8 +18,8 @@ const depthOf = (value: unknown): number =>
     ? 1 + Math.max(0, ...Object.values(value).map(depthOf))
     : 0;
 
-it('measures what JSON.parse makes', () => {
-  fc.assert(
+it('measures what JSON.parse makes', async () => {
+  await fc.assert(
     fc.property(anyValue, fc.nat(2), fc.nat(6), (value, indent, depthMax) => {
       const json = JSON.stringify(value, null, indent);
       const parsed: unknown = JSON.parse(json);
@@ -31,8 +31,8 @@ it('measures what JSON.parse makes', () => {
   );
 });
 
-it('counts more fields than JSON.parse keeps if a name is repeated', () => {
-  fc.assert(
+it('counts more fields than JSON.parse keeps if a name is repeated', async () => {
+  await fc.assert(
     fc.property(text, anyValue, anyValue, (name, first, second) => {
       const json = `{${[first, second].map((it) => `${JSON.stringify(name)}:${JSON.stringify(it)}`).join()}}`;
       expect(shapeOf(utf8Encode(json)).fields).toBeGreaterThan(countFields(JSON.parse(json)));

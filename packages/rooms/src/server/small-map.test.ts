@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { SmallMap } from './small-map.ts';
 
-it('behaves as a Map does, also in its order', () => {
-  fc.assert(
+it('behaves as a Map does, also in its order', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), fc.nat(3))), (steps) => {
       const [small, map] = [new SmallMap<number, object>(), new Map<number, object>()];
       for (const [step, [isSet, key]] of steps.entries()) {

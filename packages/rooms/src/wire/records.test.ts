@@ -1,5 +1,5 @@
 import { MalformedFrame } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeRecords, encodeRecord } from './records.ts';
 
@@ -13,8 +13,8 @@ const records = fc.record({
   headers: fc.array(fc.record({ key: fc.string(), value: bytes }), { maxLength: 2 }),
 });
 
-it('reads what was written, and refuses a record that is cut off', () =>
-  fc.assert(
+it('reads what was written, and refuses a record that is cut off', async () =>
+  await fc.assert(
     fc.property(records, fc.nat(), (record, cut) => {
       const body = encodeRecord(record);
       expect(decodeRecords(body)).toEqual([record]);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { editJson } from './json-edit.ts';
 
@@ -53,7 +53,7 @@ describe('an edit of JSON', () => {
     ).toBe(`{"by":"ada","n":${BIG},"due":1}`);
   });
 
-  it('gives the new value for any two values', () => {
+  it('gives the new value for any two values', async () => {
     const key = fc.constantFrom('id', 'a', '__proto__', '",:');
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -63,7 +63,7 @@ describe('an edit of JSON', () => {
         fc.dictionary(key, tie('value')),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, fc.boolean(), (before, after, isLiteral) => {
         const text = editJson(JSON.stringify(before, null, 1), { before, after, isLiteral });
         expect(JSON.parse(text)).toEqual(JSON.parse(JSON.stringify(after)));

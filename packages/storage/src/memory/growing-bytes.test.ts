@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { GrowingBytes } from './growing-bytes.ts';
 
@@ -8,10 +8,10 @@ const bytesOfAllKinds = new Uint8Array(LONGEST + 256).map((_, index) => (index *
 const pattern = (length: number, seed: number): Uint8Array =>
   bytesOfAllKinds.subarray(seed & 0xff, (seed & 0xff) + length);
 
-it('GrowingBytes returns the same bytes as a plain array after appends, truncates and bit flips', () => {
+it('GrowingBytes returns the same bytes as a plain array after appends, truncates and bit flips', async () => {
   const size = fc.oneof(fc.integer({ min: 0, max: 600 }), fc.integer({ min: 0, max: LONGEST }));
   const step = fc.record({ kind: fc.constantFrom('append', 'append', 'truncate', 'flip'), size });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 8 }), size, size, (steps, from, to) => {
       const bytes = new GrowingBytes();
       let model = Buffer.alloc(0);

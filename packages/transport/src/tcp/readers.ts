@@ -69,7 +69,7 @@ export function readTogether(socket: Socket, inbox: Inbox): void {
 
 /**
  * Moves the handle of an accepted socket to a new socket with `onread`, because net.Server does not support `onread`.
- * Node documents neither the handle nor the constructor option for it. If they do not work as expected, the function
+ * Node documents neither this handle nor that the constructor takes it. If they do not work as expected, the function
  * returns undefined and leaves the socket as it is. The caller then reads it with 'data'.
  */
 export function moveToOnRead(
@@ -81,7 +81,7 @@ export function moveToOnRead(
   const handle = emptySocket._handle;
   if (typeof handle?.useUserBuffer !== 'function') return undefined;
   const options = { handle, pauseOnCreate: true, onread: onReadOptions(buffer, inbox) };
-  const socket: WithHandle = new Socket(options as SocketConstructorOpts);
+  const socket: WithHandle = new Socket(options as unknown as SocketConstructorOpts);
   if (socket._handle !== handle) return undefined;
   emptySocket._handle = null;
   emptySocket.destroy();

@@ -184,7 +184,7 @@ describe('a TCP listener', () => {
     const client = await rawClient(listener);
     await expect.poll(() => listener.connections.length).toBe(1);
     const chunks: Buffer[] = [];
-    client.on('data', (chunk) => chunks.push(chunk));
+    client.on('data', (chunk: Buffer) => chunks.push(chunk));
     for (let i = 0; i < 100; i++)
       listener.connections[0]!.send([new Uint8Array([i]), new Uint8Array([i])]);
     await expect.poll(() => Buffer.concat(chunks).length).toBe(200);

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { joined } from '@odradek/ports/joined';
 import { binaryFrameHeader, cutIntoMessages, sizeOf } from './messages.ts';
 
 describe('cutting chunks into messages', () => {
-  it('keeps the order of the bytes, creates no empty or too large message, and copies nothing', () => {
-    fc.assert(
+  it('keeps the order of the bytes, creates no empty or too large message, and copies nothing', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 })),
         fc.integer({ min: 1, max: 50 }),

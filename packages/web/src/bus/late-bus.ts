@@ -32,6 +32,7 @@ const loadLocalBus = (): Promise<typeof LocalBus> =>
 // oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- the class defines each member
 export interface LateBus extends Bus {}
 
+// oxlint-disable-next-line typescript/no-unsafe-declaration-merging -- see the interface
 export abstract class LateBus {
   /** The connection to the broker in this browser. */
   readonly cluster: Cluster;

@@ -1,6 +1,6 @@
 /** Tests that the authorizer makes the same decisions as Kafka's StandardAuthorizer. */
 import { describe, expect, it } from 'vitest';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AclIndex } from '../../security/acl-index.ts';
 import {
   Operation,
@@ -131,9 +131,9 @@ const someAcl: fc.Arbitrary<Acl> = fc.record({
   permission: fc.constantFrom(Permission.ALLOW, Permission.DENY),
 });
 
-it('the index finds the ACLs that a MATCH filter selects, also after deletions', () => {
+it('the index finds the ACLs that a MATCH filter selects, also after deletions', async () => {
   const any = { principal: undefined, host: undefined, operation: undefined };
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(someAcl),
       fc.integer({ min: 0, max: 5 }),

@@ -1,5 +1,5 @@
 import type { TreeChange, TreeNode } from '@odradek/quorum';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ChangeHistory } from './change-history.ts';
 import { WatchSet } from './watch-set.ts';
@@ -9,8 +9,8 @@ const created = (path: string): TreeChange => ({ kind: 'nodeCreated', path: `/ap
 const everything = new WatchSet([{ path: '/', scope: 2 }]);
 
 describe('the history of changes', () => {
-  it('returns each change once and in order to a reader that continues at nextOffset, or reports a gap', () => {
-    fc.assert(
+  it('returns each change once and in order to a reader that continues at nextOffset, or reports a gap', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.integer({ min: 1, max: 5 }), { maxLength: 60 }),
         fc.integer({ min: 1, max: 10 }),

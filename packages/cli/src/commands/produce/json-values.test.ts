@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { JsonValues } from './json-values.ts';
 import type { JsonText } from './json-values.ts';
@@ -12,9 +12,9 @@ function valuesIn(text: string): readonly JsonText[] {
 }
 
 describe('JSON values', () => {
-  it('are found in any layout: one per line, in a list, over many lines', () => {
+  it('are found in any layout: one per line, in a list, over many lines', async () => {
     const object = fc.dictionary(fc.string(), fc.jsonValue());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(object, { minLength: 1 }), (objects) => {
         for (const text of [
           objects.map((each) => JSON.stringify(each)).join('\n'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { AssignerProtocol, PartitionAssigners } from 'kafkajs';
 import {
@@ -184,8 +184,8 @@ function checkBalanced(assignment: Assignment, members: readonly Member[]): void
 }
 
 describe('sticky', () => {
-  it('assigns everything evenly while members join and leave', () => {
-    fc.assert(
+  it('assigns everything evenly while members join and leave', async () => {
+    await fc.assert(
       fc.property(histories, ({ topics: sizes, rounds }) => {
         const topics = new Map(sizes.map((count, index) => [`t${index}`, count]));
         let owned: Assignment = new Map();
@@ -205,8 +205,8 @@ describe('sticky', () => {
     );
   });
 
-  it('moves nothing without a change, and only the necessary partitions when a member joins', () => {
-    fc.assert(
+  it('moves nothing without a change, and only the necessary partitions when a member joins', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 60 }),
         fc.integer({ min: 1, max: 8 }),
@@ -273,8 +273,8 @@ describe('sticky', () => {
 });
 
 describe('cooperative-sticky', () => {
-  it('never assigns a partition that another member has, and is complete after a few rebalances', () => {
-    fc.assert(
+  it('never assigns a partition that another member has, and is complete after a few rebalances', async () => {
+    await fc.assert(
       fc.property(histories, ({ topics: sizes, rounds }) => {
         const topics = new Map(sizes.map((count, index) => [`t${index}`, count]));
         let owned: Assignment = new Map();
@@ -390,8 +390,8 @@ describe('subscriptions and assignments', () => {
 describe('eager assignors', () => {
   it.each([rangeAssignor, roundRobinAssignor, stickyAssignor] as readonly Assignor[])(
     'assign every partition: $name',
-    (assignor) => {
-      fc.assert(
+    async (assignor) => {
+      await fc.assert(
         fc.property(histories, ({ topics: sizes, rounds }) => {
           const topics = new Map(sizes.map((count, index) => [`t${index}`, count]));
           const members = rounds[0]!.map(({ id, wants }) =>

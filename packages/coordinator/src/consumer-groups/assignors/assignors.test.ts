@@ -1,7 +1,7 @@
 /** Tests the assignors `range` and `uniform`, which distribute partitions over the members of a consumer group. */
 import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { countOf } from '../../groups/partitions.ts';
 import type { Partitions } from '../../groups/partitions.ts';
@@ -123,8 +123,8 @@ describe('every assignor', () => {
   it.each([
     ['range', assignRanges],
     ['uniform', assignUniformly],
-  ])('%s gives each partition to one subscriber', (_, assign) => {
-    fc.assert(
+  ])('%s gives each partition to one subscriber', async (_, assign) => {
+    await fc.assert(
       fc.property(group, ([counts, topics]) => {
         const asked = input(counts, named(topics.map((it) => ({ topics: it }))));
         const targets = assign(asked);
@@ -142,8 +142,8 @@ describe('every assignor', () => {
     );
   });
 
-  it('uniform is balanced, and stays as it is when it is repeated', () => {
-    fc.assert(
+  it('uniform is balanced, and stays as it is when it is repeated', async () => {
+    await fc.assert(
       fc.property(group, ([counts, topics]) => {
         const first = assignUniformly(input(counts, named(topics.map((it) => ({ topics: it })))));
         const again = topics.map((it, at) => ({ topics: it, last: first.get(`m${at}`)! }));

@@ -2,7 +2,7 @@
 import { MalformedFrame, ZERO_UUID } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeRecord, encodeRecord } from '../../all-kinds/records.ts';
 import type { CommittedOffset, GroupMetadata } from './records.ts';
@@ -165,7 +165,7 @@ describe('records of __consumer_offsets', () => {
     expect(record).toEqual(golden[4]!.record);
   });
 
-  it('with random bytes cause no exception except MalformedFrame', () => {
+  it('with random bytes cause no exception except MalformedFrame', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 80 }),
       fc
@@ -176,7 +176,7 @@ describe('records of __consumer_offsets', () => {
             .map(([at, byte]) => (at < value.length ? value.with(at, byte) : value.slice(0, -1))),
         ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(fc.constant(offsetKey), fc.constant(groupKey), bytes),
         bytes,
@@ -192,7 +192,7 @@ describe('records of __consumer_offsets', () => {
     );
   });
 
-  it('are equal after encoding and decoding', () => {
+  it('are equal after encoding and decoding', async () => {
     const text = fc.string({ maxLength: 20, unit: 'grapheme' });
     const int32 = fc.integer({ min: -1, max: 0x7fffffff });
     const member = fc.record({
@@ -235,7 +235,7 @@ describe('records of __consumer_offsets', () => {
         value: fc.option(offset),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(record, (given) => {
         const { key, value } = encodeRecord(given);
         expect(decodeRecord(key, value)).toEqual(given);

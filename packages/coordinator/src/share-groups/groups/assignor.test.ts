@@ -1,7 +1,7 @@
 /** Tests how partitions are distributed over the members of a share group. */
 import { runs } from '@odradek/ports/testing';
 import type { Uuid } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Partitions } from '../../groups/partitions.ts';
 import { assignPartitions } from './assignor.ts';
@@ -48,8 +48,8 @@ const anyTopics: fc.Arbitrary<Situation> = fc.record({
   members: fc.array(fc.subarray([0, 1]), { minLength: 1, maxLength: 12 }),
 });
 
-it('gives each partition to the same number of members, and each member the same number of partitions', () => {
-  fc.assert(
+it('gives each partition to the same number of members, and each member the same number of partitions', async () => {
+  await fc.assert(
     fc.property(fc.array(sameTopics, { minLength: 1, maxLength: 4 }), (situations) => {
       let assigned: ReadonlyMap<string, Partitions> = new Map();
       for (const situation of situations) {
@@ -74,8 +74,8 @@ it('gives each partition to the same number of members, and each member the same
   );
 });
 
-it('gives members only partitions to which they subscribe, and leaves no such partition without members', () => {
-  fc.assert(
+it('gives members only partitions to which they subscribe, and leaves no such partition without members', async () => {
+  await fc.assert(
     fc.property(fc.array(anyTopics, { minLength: 1, maxLength: 4 }), (situations) => {
       let assigned: ReadonlyMap<string, Partitions> = new Map();
       for (const situation of situations) {

@@ -9,7 +9,7 @@
  */
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { FakeShareBroker, TestShareMember } from './testing/fake-share-broker.ts';
 

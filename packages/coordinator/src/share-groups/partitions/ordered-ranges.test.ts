@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { runs } from '@odradek/ports/testing';
 import { OrderedRanges, type OffsetRange } from './ordered-ranges.ts';
 
 describe('ordered ranges', () => {
-  it('find the same ranges as a sorted list', () => {
+  it('find the same ranges as a sorted list', async () => {
     const step = fc.record({ offset: fc.integer({ min: 0, max: 2000 }), isRemoval: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 400, maxLength: 1500 }), (steps) => {
         const ranges = new OrderedRanges<OffsetRange>();
         const known = new Map<number, OffsetRange>();

@@ -12,7 +12,7 @@
 import assert from 'node:assert/strict';
 import { runs, seededRandom } from '@odradek/ports/testing';
 import { AcknowledgeType, ErrorCode } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { it } from 'vitest';
 import type { SharePartition } from './share-partition.ts';
 import { LOCK_MS, TestQueue } from './testing/test-queue.ts';

@@ -6,7 +6,7 @@
 import { runs } from '@odradek/ports/testing';
 import { ErrorCode } from '@odradek/protocol';
 import type { Uuid } from '@odradek/protocol';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { DeliveryState } from '../partitions/persister.ts';
 import { ShareStateClient } from './state-client.ts';

@@ -1,5 +1,5 @@
 import { runs } from '@odradek/ports/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { DeliveryState, StateBatch } from '../partitions/persister.ts';
 import { mergeBatches } from './state-batches.ts';
@@ -13,12 +13,12 @@ const batch: fc.Arbitrary<StateBatch> = fc
   })
   .map(({ length, ...it }) => ({ ...it, lastOffset: it.firstOffset + length - 1 }));
 
-it('has the newest state of each record from the start offset on, in as few batches as possible', () => {
+it('has the newest state of each record from the start offset on, in as few batches as possible', async () => {
   const write = fc.record({
     batches: fc.array(batch, { maxLength: 5 }),
     startOffset: fc.oneof(fc.constant(-1), fc.nat(40)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(write, { maxLength: 6 }), (writes) => {
       let merged: readonly StateBatch[] = [];
       const expected = new Map<number, string>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { OrderedMap } from './ordered-map.ts';
 
@@ -14,8 +14,8 @@ const run = fc.record({
 });
 const sorted = (keys: Iterable<number>): number[] => [...new Set(keys)].sort((a, b) => a - b);
 
-it('gets, scans and compares as a plain map does, in every snapshot', () => {
-  fc.assert(
+it('gets, scans and compares as a plain map does, in every snapshot', async () => {
+  await fc.assert(
     fc.property(fc.array(run, { minLength: 4, maxLength: 10 }), (runs) => {
       const all = [{ map: new OrderedMap<number, string>(), plain: new Map<number, string>() }];
       for (const [turn, { from, count, stride, deletes, parent }] of runs.entries()) {

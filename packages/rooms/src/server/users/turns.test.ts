@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { Turns } from './turns.ts';
 
@@ -10,9 +10,9 @@ it('gives turns in rotation', () => {
   expect(order.join('')).toBe('abcaba');
 });
 
-it('keeps to the count and the share, and leaves no turn unused', () => {
+it('keeps to the count and the share, and leaves no turn unused', async () => {
   const step = fc.tuple(fc.constantFrom('take', 'take', 'give', 'leave'), fc.nat(3), fc.nat());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium' }), (steps) => {
       const turns = new Turns(4, 2);
       const running: number[] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { partitionOfRoom } from '../../../records/partition.ts';
 import { assignShares } from './assignor.ts';
@@ -34,8 +34,8 @@ const groups = fc
     return { count, standbys, claims };
   });
 
-it('spreads owners and standbys evenly, and then changes nothing', () => {
-  fc.assert(
+it('spreads owners and standbys evenly, and then changes nothing', async () => {
+  await fc.assert(
     fc.property(groups, ({ count, standbys, claims }) => {
       expect(spreadOf(claims.map(({ owned }) => owned.length))).toBeLessThanOrEqual(1);
       const copies = Math.min(standbys + 1, claims.length);
@@ -49,8 +49,8 @@ it('spreads owners and standbys evenly, and then changes nothing', () => {
   );
 });
 
-it('moves shares only to a newcomer, and only when it has caught up', () => {
-  fc.assert(
+it('moves shares only to a newcomer, and only when it has caught up', async () => {
+  await fc.assert(
     fc.property(groups, ({ count, standbys, claims }) => {
       const before = ownersIn(assignShares(count, claims));
       const more = [...claims, newcomer(99, standbys)];
@@ -61,8 +61,8 @@ it('moves shares only to a newcomer, and only when it has caught up', () => {
   );
 });
 
-it('moves only the shares of a server that has died, to their standbys', () => {
-  fc.assert(
+it('moves only the shares of a server that has died, to their standbys', async () => {
+  await fc.assert(
     fc.property(groups, ({ count, standbys, claims }) => {
       const after = ownersIn(assignShares(count, claims.slice(1)));
       for (const [share, before] of assignShares(count, claims).shares.entries()) {
@@ -86,9 +86,9 @@ it('believes the newer of two claims', () => {
   expect(ownersIn(assignShares(1, [frozen!, ...settled(1, [other!])]))).toEqual(['s1']);
 });
 
-it("gives a room's share the room's partition of every topic", () => {
+it("gives a room's share the room's partition of every topic", async () => {
   const counts = fc.integer({ min: 1, max: 24 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), counts, counts, (room, shares, partitions) => {
       const [share, partition] = [partitionOfRoom(room, shares), partitionOfRoom(room, partitions)];
       expect(overlaps(share, shares, partition, partitions)).toBe(true);

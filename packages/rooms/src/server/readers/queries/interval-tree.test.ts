@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { IntervalTree, type Interval } from './interval-tree.ts';
 
 const key = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 3 });
 
-it('finds the ranges that contain a key, while ranges come and go', () =>
-  fc.assert(
+it('finds the ranges that contain a key, while ranges come and go', async () =>
+  await fc.assert(
     fc.property(
       fc.array(fc.tuple(key, key, key, fc.option(fc.nat(), { freq: 2 })), {
         maxLength: 150,
