@@ -8,7 +8,7 @@ import { defineConfig } from 'vitest/config';
 import { FIXED_SEED } from './scripts/fixed-seed.mjs';
 import { leftOutOfPart } from './scripts/long-tests.mjs';
 import { filesInSuite } from './scripts/suites.mjs';
-import { COLLECT_LATER, OPTIMIZE_LATER } from './scripts/v8-flags.mjs';
+import { COLLECT_LATER } from './scripts/v8-flags.mjs';
 import failedSeeds from './test/failed-seeds.json' with { type: 'json' };
 import { ALONE_TAG } from './test/support/alone.ts';
 import { brokerCommands } from './test/support/page-commands.ts';
@@ -96,7 +96,7 @@ export default defineConfig({
           // Modules have no side effects when they are imported. So test files can share loaded modules, which halves
           // the time.
           isolate: false,
-          execArgv: [...OPTIMIZE_LATER, ...COLLECT_LATER],
+          execArgv: [...COLLECT_LATER],
           // `npm test` runs two jobs at the same time, and the other one needs cores too.
           maxWorkers: Math.ceil(availableParallelism() / (isSuite ? 2 : 1)),
           testTimeout: 120_000,
@@ -107,7 +107,7 @@ export default defineConfig({
       },
       system('system', 'test/**/*.test.ts', {
         exclude: [PARSER_TESTS, TIMER_TESTS],
-        execArgv: [...OPTIMIZE_LATER, ...COLLECT_LATER],
+        execArgv: [...COLLECT_LATER],
       }),
       // These tests measure the allocations and the processor time of their process, so each file needs its own.
       system('parsers', PARSER_TESTS, { isolate: true }),

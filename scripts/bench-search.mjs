@@ -23,7 +23,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   external: ['@node-rs/crc32', '@bokuweb/zstd-wasm', 'bufferutil', 'libsql'],
   banner: {
     js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",

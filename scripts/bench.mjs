@@ -68,7 +68,7 @@ const { outputFiles } = await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   // These packages are not bundled: native modules, a package that loads a WebAssembly file from its own folder, and
   // the client libraries that the benchmark compares.
   external: [

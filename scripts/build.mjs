@@ -44,7 +44,7 @@ const { outputFiles } = await build({
   bundle: true,
   format: 'cjs',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   external,
   plugins: [lazyChildProcess],
   // Identifiers are not shortened, so that stack traces stay readable.

@@ -35,9 +35,8 @@ if (isForAllTests) {
 }
 
 function checkNode() {
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  if (major > 20 || (major === 20 && minor >= 19)) return;
-  fail(`Node ${process.versions.node} is too old. Install Node 20.19 or newer`);
+  if (Number.parseInt(process.versions.node) >= 26) return;
+  fail(`Node ${process.versions.node} is too old. Install Node 26 or newer`);
 }
 
 /**

@@ -1,2 +1,1 @@
-export const OPTIMIZE_LATER: readonly string[];
 export const COLLECT_LATER: readonly string[];

@@ -1,11 +1,11 @@
 # For the folder that `odradek new` writes. The full image has git, which a dependency may need.
-FROM node:24 AS build
+FROM node:26 AS build
 WORKDIR /source
 COPY . .
 RUN npm install --no-audit --no-fund
 RUN npm run build && npm prune --omit=dev --no-audit --no-fund
 
-FROM node:24-slim
+FROM node:26-slim
 WORKDIR /app
 COPY --from=build /source/. .
 RUN mkdir /data && chown node /data

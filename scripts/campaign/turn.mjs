@@ -5,7 +5,6 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../tree.mjs';
-import { OPTIMIZE_LATER } from '../v8-flags.mjs';
 import { TurnProcesses } from './processes.mjs';
 
 const OUTPUT_KEPT = 64 * 1024;
@@ -17,7 +16,7 @@ const WATCH_EVERY_MS = 2_000;
  * Several turns run at the same time, so V8 uses only one thread for each simulation. Most objects of a simulation are
  * short-lived, so V8's young generation is large.
  */
-const SIMULATION_FLAGS = ['--single-threaded', '--max-semi-space-size=256', ...OPTIMIZE_LATER];
+const SIMULATION_FLAGS = ['--single-threaded', '--max-semi-space-size=256'];
 
 const running = new Set();
 

@@ -199,7 +199,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   - *In bulk* is measured once, until the log has all rows. Meanwhile a connection with \`lock_timeout = 50\` updates another row of
     the table, with pauses of 5 ms. Its longest write includes waits for the disk and for a core. The memory is sampled: the server's
     resident size, and the private memory of Postgres's largest connection. \`BENCH_POSTGRES_ROWS\` sets another size.
-- **50 of 1,000,000 rows** (\`--only beside-zero --peer zero\`, with Node 22 or later, \`unshare\` and \`ip\`). A page in Chromium
+- **50 of 1,000,000 rows** (\`--only beside-zero --peer zero\`, with \`unshare\` and \`ip\`). A page in Chromium
   shows the 50 newest open issues of one table in Postgres, whose rows have about 300 bytes. Odradek has them all in one room.
   Zero 1.11.3 has one sync worker, no telemetry, and otherwise its defaults. The products run one after the other on all cores,
   each with a new database without \`fsync\`, in a network namespace that has only loopback. \`BENCH_POSTGRES_ROWS\` sets another size.

@@ -1,4 +1,4 @@
-// Loads TypeScript sources as modules. The sources are bundled first, because Node 20 cannot run TypeScript. Use this
+// Loads TypeScript sources as modules. The sources are bundled first, because one file loads faster. Use this
 // module only for sources that do nothing when they are imported.
 import { build } from 'esbuild';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ export async function loadSources(paths, { plugins = [] } = {}) {
     write: false,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     plugins: [leaveDynamicImports, ...plugins],
     // CommonJS packages load Node's built-in modules with `require`.
     banner: {

@@ -15,7 +15,7 @@ export function sqliteThread() {
     write: false,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
   });
   const text = `// \`npm run generate\` writes this file from main.ts.\nexport const THREAD_SOURCE: string = ${JSON.stringify(outputFiles[0].text)};\n`;
   return [`${FOLDER}/source.generated.ts`, text];

@@ -34,9 +34,14 @@ export async function nodeLibrary() {
     platform: 'node',
     external: PEER_DEPENDENCIES,
     resolve: { conditionNames: ['node', 'module', 'import', 'default'] },
-    transform: { target: 'node20' },
+    transform: { target: 'node26' },
     preserveEntrySignatures: 'allow-extension',
-    checks: { pluginTimings: false, ineffectiveDynamicImport: false },
+    // The bundler cannot merge the chunks of the start, so `groupsOfStart` does.
+    checks: {
+      pluginTimings: false,
+      ineffectiveDynamicImport: false,
+      ineffectiveChunkOptimization: false,
+    },
     plugins: [dependenciesInNode(), withoutUnused()],
   });
   const chunksOf = async (options) =>

@@ -20,7 +20,7 @@ export async function bundleHost(folder: string, file?: string): Promise<string>
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     logLevel: 'silent',
     alias: { 'odradek/xstate': '@odradek/actors' },
     external: ['@node-rs/crc32', 'bufferutil', 'utf-8-validate', '@bokuweb/zstd-wasm'],

@@ -72,7 +72,6 @@ async function compareSides(
 /** The folder whose `node_modules` has the side's packages. */
 function installed(context: Context, side: Side): string {
   if (side === 'zero') {
-    if (Number.parseInt(process.versions.node) < 22) throw new Error('--peer zero needs Node 22');
     return join(installWithNpm(context, ZERO), '..');
   }
   const command = side === 'odradek' ? process.env['TEST_COMMAND'] : context.otherCommand;

@@ -13,10 +13,7 @@ import {
 } from './room-servers.ts';
 
 const MANY = { clients: 10_000, rooms: 2500, perSecond: 1000, warmupMs: 3000 };
-const NODE_MAJOR = Number.parseInt(process.versions.node);
-/** The README's tables are those of Node 24. Earlier versions have tables of their own. */
-const ON_NODE = NODE_MAJOR < 24 ? `, on Node ${NODE_MAJOR}` : '';
-const NAME = `10,000 clients in 2,500 rooms${ON_NODE}`;
+const NAME = '10,000 clients in 2,500 rooms';
 
 interface Plan<Result> {
   readonly name: string;
@@ -150,7 +147,7 @@ export async function roomsIdle(context: Context): Promise<Measurement[]> {
 
 export const roomsReconnect = (context: Context): Promise<Measurement[]> =>
   compareServers<RoomLoadResults['reconnect']>(context, {
-    name: `10,000 clients reconnect${ON_NODE}`,
+    name: '10,000 clients reconnect',
     servers: roomServersOf(context, 'durable ws'),
     tables: [
       ['totalMs', 'time until all have caught up', 'ms'],

@@ -129,8 +129,7 @@ async function openOurs(directory: string, hasIndex: boolean, inserted: readonly
 
 async function openFts5(directory: string) {
   const require = createRequire(import.meta.url);
-  const builtIn = Number.parseInt(process.versions.node) >= 24;
-  const Native = builtIn ? require('node:sqlite').DatabaseSync : require('libsql');
+  const Native = require('node:sqlite').DatabaseSync;
   const database: Database = new Native(join(directory, 'fts.sqlite'));
   database.exec(`pragma journal_mode = wal;
     create virtual table issues using fts5(title, body, state unindexed, modified unindexed)`);

@@ -1,12 +1,10 @@
 /** Measures how long a server needs to start, and how much memory it uses while it is idle. */
-import { rmSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
-import { join } from 'node:path';
 import { metadataRequest, metadataResponse } from '@odradek/protocol';
 import { COMMAND } from '../support/broker-process.ts';
 import { until } from '../support/until.ts';
 import { startKafka } from './apache-kafka.ts';
-import { measureInTurns, type Context, type Measurement, type Side } from './measurement.ts';
+import { measureInTurns, type Context, type Measurement } from './measurement.ts';
 import { residentMiB } from './processes.ts';
 import { odradek, rawServer, type RunningServer } from './programs.ts';
 import { median, round } from './statistics.ts';
@@ -16,44 +14,17 @@ const KAFKA_STARTS_MAX = 3;
 const IDLE_MS = 10_000;
 const IDLE_ROUNDS_MAX = 3;
 
-/**
- * On Node 20, the installed command writes a code cache when a broker stops. So the first start after an installation
- * is measured separately, and before the later start, which then finds the cache.
- */
-const firstStart = (measure: () => Promise<number>): readonly Side[] => {
-  if (!COMMAND.endsWith('.cjs') || !process.version.startsWith('v20.')) return [];
-  const withoutCache = (): Promise<number> => {
-    removeCodeCache(COMMAND);
-    return measure();
-  };
-  return [{ side: 'odradek, first start after installation', measure: withoutCache }];
-};
-
-const removeCodeCache = (command: string): void =>
-  rmSync(join(command, '../../../../.cache/odradek'), { recursive: true, force: true });
-
-/** Compares the package with that of `--beside`, first without the code cache of Node 20 and then with it. */
-const besideOther = async (context: Context, otherCommand: string): Promise<Measurement[]> => {
-  const inTurns = (name: string, prepare: (command: string) => void): Promise<Measurement[]> =>
-    measureInTurns(
-      context,
-      name,
-      'ms',
-      Object.entries({ 'other package': otherCommand, odradek: COMMAND }).map(
-        ([side, command]) => ({
-          side,
-          measure: () => {
-            prepare(command);
-            return brokerStart({ ...context, command });
-          },
-        }),
-      ),
-    );
-  return [
-    ...(await inTurns('first start, beside another package', removeCodeCache)),
-    ...(await inTurns('later start, beside another package', () => {})),
-  ];
-};
+/** Compares the package with that of `--beside`. */
+const besideOther = (context: Context, otherCommand: string): Promise<Measurement[]> =>
+  measureInTurns(
+    context,
+    'later start, beside another package',
+    'ms',
+    Object.entries({ 'other package': otherCommand, odradek: COMMAND }).map(([side, command]) => ({
+      side,
+      measure: () => brokerStart({ ...context, command }),
+    })),
+  );
 
 /**
  * Measures the time from the start of the process to the first response of a bare server, or to the first record that a
@@ -67,7 +38,6 @@ export const coldStart = async (shared: Context): Promise<Measurement[]> => {
     'ms',
     [
       { side: 'bare node server', measure: () => bareStart(context) },
-      ...firstStart(() => brokerStart(context)),
       { side: 'odradek', measure: () => brokerStart(context) },
     ],
   );
@@ -151,7 +121,6 @@ export const idleMemory = async (context: Context): Promise<Measurement[]> => {
   const rounds = Math.min(IDLE_ROUNDS_MAX, context.rounds);
   return measureInTurns({ ...context, rounds }, 'idle memory', 'MiB', [
     { side: 'bare node server', measure: async () => idle(await rawServer(context, 'bare')) },
-    ...firstStart(async () => idle(await odradek(context))),
     { side: 'odradek', measure: async () => idle(await odradek(context)) },
     ...(context.peers.has('kafka')
       ? [{ side: 'apache kafka', measure: async () => idle(await startKafka(context)) }]

@@ -30,7 +30,7 @@ export async function bundleContender(folder: string): Promise<string> {
     bundle: true,
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     logLevel: 'silent',
     external: EXTERNAL,
     banner: {

@@ -3,12 +3,9 @@
  * `isSecureContext`. Node lacks the same globals, so it stands in for workerd in this test.
  */
 import { expect, it, vi } from 'vitest';
-import { WebSocket } from 'ws';
 import { connect, createClientHost } from '../../packages/web/src/entries/index.ts';
 
 it('connects without globals that only pages have', async () => {
-  // Node 20 has no global `WebSocket`, but workerd has one.
-  vi.stubGlobal('WebSocket', WebSocket);
   expect(globalThis).not.toHaveProperty('isSecureContext');
   const host = createClientHost({ secure: false });
   await expect(connect({ brokers: '127.0.0.1:1', host })).rejects.toMatchObject({

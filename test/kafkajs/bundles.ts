@@ -30,7 +30,7 @@ const importFrom = (replacement: string): Plugin => ({
 export const bundleForNode = (entry: string, outfile: string, from?: string): Promise<void> =>
   bundle(entry, outfile, from, {
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     // Native modules are not bundled. Without them, slower replacements are used.
     external: ['@node-rs/crc32', 'bufferutil', 'utf-8-validate', '@bokuweb/zstd-wasm'],
     banner: {

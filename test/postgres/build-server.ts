@@ -8,7 +8,7 @@ export async function buildServer(entry: string, folder: string): Promise<string
   const requires = JSON.stringify(import.meta.url);
   await build({
     ...{ entryPoints: [entry], outfile: program },
-    ...{ bundle: true, format: 'esm', platform: 'node', target: 'node20' },
+    ...{ bundle: true, format: 'esm', platform: 'node', target: 'node26' },
     external: ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'],
     banner: {
       js: `import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(${requires});`,

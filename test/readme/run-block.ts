@@ -56,7 +56,7 @@ export async function runBlock(block: Block, name: string, context: BlockContext
 /** Removes the types of TypeScript, and compiles JSX. JavaScript is not changed. */
 export async function asJavaScript({ language }: Block, code: string): Promise<string> {
   if (language === 'js') return code;
-  const stripped = await transform(code, { loader: 'tsx', jsx: 'automatic', target: 'node20' });
+  const stripped = await transform(code, { loader: 'tsx', jsx: 'automatic', target: 'node26' });
   return stripped.code;
 }
 
@@ -70,7 +70,7 @@ async function bundled(contents: string): Promise<string> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     external: NOT_BUNDLED,
     banner: {
       js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",

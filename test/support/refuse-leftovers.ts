@@ -4,7 +4,6 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll } from 'vitest';
-import { watchAsyncContexts } from './async-contexts.ts';
 import { watchForLeftovers } from './left-behind.ts';
 
 /** What a test has closed or killed needs some turns to go. Steps are counted, so a pause of this process is harmless. */
@@ -14,7 +13,6 @@ const STEP_MS = 20;
 const leftovers = watchForLeftovers();
 
 // The hooks that are registered first run last.
-afterAll(watchAsyncContexts());
 afterAll(async () => {
   for (let step = 0; step < STEPS_MAX && leftovers().length > 0; step += 1) await sleep(STEP_MS);
   const left = leftovers();

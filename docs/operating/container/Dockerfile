@@ -1,13 +1,13 @@
 # An image that can replace a Kafka image: it listens on every interface, reads Kafka's KAFKA_* variables and stores its
 # data in a volume.
 #   docker build --file docs/operating/container/Dockerfile --tag odradek .
-FROM node:24-slim AS build
+FROM node:26-slim AS build
 WORKDIR /source
 COPY . .
 RUN npm ci --no-audit --no-fund
 RUN mkdir packed && npm pack --pack-destination packed
 
-FROM node:24-slim
+FROM node:26-slim
 COPY --from=build /source/packed /tmp/packed
 RUN npm install --global /tmp/packed/*.tgz && rm -r /tmp/packed
 COPY docs/operating/container/server.properties /etc/odradek/server.properties

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 // Launches the `odradek` command. The build bundles the command into a single file and creates a V8 code cache for it.
 // Without the cache, compiling the bundle would take half of the time from launch to first output. This launcher is
-// CommonJS because Node 20 has no code cache for ES modules.
+// CommonJS because `vm.Script`, which takes that cache, runs no ES modules.
 'use strict';
 const { readFileSync } = require('node:fs');
 const { join } = require('node:path');

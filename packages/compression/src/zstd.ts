@@ -1,4 +1,4 @@
-/** Compresses and decompresses data with zstd. Uses Node's zlib in Node 22.15 and later, and WebAssembly otherwise. */
+/** Compresses and decompresses data with zstd. Uses the runtime's zlib if that has zstd, and WebAssembly otherwise. */
 import { CompressionError } from '@odradek/ports';
 import { corrupt, tooLarge } from './errors.ts';
 import { asUint8Array } from './gzip.ts';
@@ -10,7 +10,7 @@ export interface Zstd {
   decompress(bytes: Uint8Array, limitBytes: number): Uint8Array;
 }
 
-/** Newer versions of Node have these functions. The installed types are those of the oldest supported version. */
+/** Node has these functions. Runtimes that imitate it may lack them. */
 export interface ZlibWithZstd {
   gzipSync: unknown;
   zstdCompressSync?: (bytes: Uint8Array) => Buffer;
@@ -83,7 +83,7 @@ export function wasmZstd(): Zstd {
   } catch (cause) {
     throw new CompressionError(
       'unsupported',
-      `zstd needs Node 22.15 or later, or the file zstd.wasm of @bokuweb/zstd-wasm next to ${import.meta.url}`,
+      `zstd needs a runtime whose node:zlib has it, or the file zstd.wasm of @bokuweb/zstd-wasm next to ${import.meta.url}`,
       { cause },
     );
   }

@@ -6,7 +6,7 @@ export interface AsyncContext<Value> {
   run<Result>(value: Value, work: () => Result): Result;
   /** The value of the `run` that the present code continues. Undefined outside of any. */
   current(): Value | undefined;
-  /** No value is needed until the next `run`. A host whose contexts slow down all promises can turn them off. */
+  /** No value is needed until the next `run`. The context may forget what it holds. */
   rest(): void;
   /**
    * Reports the value of each `run` whose code continues and starts further asynchronous work, until the returned

@@ -1,5 +1,4 @@
 // The files of a device with totals from a server of version 2. answer-source.test.ts opens them.
-// Node 20 needs --experimental-websocket for it.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

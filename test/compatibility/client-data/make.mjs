@@ -1,5 +1,4 @@
 // The storage of a client of rooms in Node, and the files of its server. client-data.test.ts opens them.
-// Node 20 needs --experimental-websocket for it.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';

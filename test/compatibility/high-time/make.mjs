@@ -1,5 +1,4 @@
 // The files of a server and of a device after a server's clock was ahead, and a preload of that time. high-time.test.ts opens them.
-// Node 20 needs --experimental-websocket for it.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

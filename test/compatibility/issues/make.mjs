@@ -1,5 +1,4 @@
 // The files of a server with an app of app.ts, and those of a device that has asked it. issues.test.ts opens them.
-// Node 20 needs --experimental-websocket for it.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,5 +1,4 @@
 // The files of a server with the indexes of app.ts, and those of a device that has the answers to its questions.
-// Node 20 needs --experimental-websocket for it.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

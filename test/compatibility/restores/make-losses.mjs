@@ -1,5 +1,5 @@
 // A server that has noted and mended a loss of its database, and a device with a call that was made on the lost state.
-// restores.test.ts opens them. Node 20 needs --experimental-websocket for it.
+// restores.test.ts opens them.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,5 +1,5 @@
 // A device that keeps an accepted call with its proof, and a backup of its server from before that call.
-// restores.test.ts opens them. Node 20 needs --experimental-websocket for it.
+// restores.test.ts opens them.
 import { once } from 'node:events';
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';

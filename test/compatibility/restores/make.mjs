@@ -1,5 +1,5 @@
 // A server whose state topic has gone back and whose database has restarted, and a device that keeps a call from before
-// that restart. restores.test.ts opens them. Node 20 needs --experimental-websocket for it.
+// that restart. restores.test.ts opens them.
 import { once } from 'node:events';
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { createServer } from 'node:http';

@@ -1,5 +1,4 @@
 // The files of a client of rooms in Node after `visit` of stage.ts, and those of its server. stored-answers.test.ts opens them.
-// Node 20 needs --experimental-websocket for it.
 import { once } from 'node:events';
 import { mkdtemp } from 'node:fs/promises';
 import { createServer } from 'node:http';

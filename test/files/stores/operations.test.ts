@@ -92,7 +92,6 @@ it('export and import carry files into another app and room, and name those that
   expect(await readdir(at('files'))).toEqual([fileKeyOf(photo.file)]);
 
   await writeFile(at('rooms.jsonl'), exported.out);
-  // Node 20 cannot load the app's TypeScript.
   vi.stubGlobal('appOfTest', appWith({ name: 'other' }));
   onTestFinished(() => void vi.unstubAllGlobals());
   await writeFile(at('app.mjs'), 'export const app = globalThis.appOfTest;');

@@ -6,8 +6,7 @@ import type { Sample } from '../record-cases.ts';
 import type { RecordClient } from './client.ts';
 
 export const platformatic = (bootstrap: string): RecordClient => ({
-  // The client supports zstd only from Node 22.15.
-  codecs: ['none', 'gzip', 'snappy', 'lz4'],
+  codecs: ['none', 'gzip', 'snappy', 'lz4', 'zstd'],
   cannotWrite: [],
   async write(topic, codec, samples) {
     const producer = new Producer({

@@ -1,7 +1,7 @@
 // Runs tests of Apache Curator, a Java client library for ZooKeeper, against ZooKeeper and against Odradek. The tests
 // cover Curator's "recipes", such as locks and leader elections. `--help` lists the options.
 //
-// This script only bundles and starts main.ts, because Node 20 cannot run TypeScript.
+// This script only bundles and starts main.ts.
 import { mkdirSync, renameSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -16,7 +16,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   logLevel: 'warning',
 });
 renameSync(part, program);

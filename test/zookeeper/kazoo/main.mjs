@@ -14,7 +14,6 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { root } from '../../../scripts/tree.mjs';
 
-// Node 20 cannot run TypeScript, so the program is bundled first.
 const outfile = join(root, '.cache', 'kazoo', 'compare.mjs');
 await build({
   entryPoints: [join(root, 'test/zookeeper/kazoo/compare.ts')],
@@ -22,7 +21,7 @@ await build({
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  target: 'node26',
   // Native modules, and a package that loads a WebAssembly file from its own folder.
   external: ['@node-rs/crc32', 'bufferutil', '@bokuweb/zstd-wasm'],
   banner: {

@@ -18,7 +18,7 @@ export async function importApp(file: string, subject = '--app'): Promise<App> {
     const isTypeScript = TYPESCRIPT_ERRORS.includes(cause?.code ?? '');
     throw new UsageError(
       isTypeScript
-        ? `${subject}: Node ${process.versions.node} cannot import ${file} (${cause.message}). Compile it to JavaScript, or install tsx and set NODE_OPTIONS="--import tsx". Node 22.18 and later import plain TypeScript`
+        ? `${subject}: Node ${process.versions.node} cannot import ${file} (${cause.message}). Compile it to JavaScript, or install tsx and set NODE_OPTIONS="--import tsx". Node itself imports only TypeScript whose types it can erase`
         : `${subject}: ${file} cannot be loaded: ${cause?.stack ?? String(cause)}`,
       { cause },
     );

@@ -1,5 +1,5 @@
 /**
  * Lets Node's HTTPS be loaded on demand. The command cannot import it with `import()` itself, which fails in code that
- * Node 20 takes from the code cache.
+ * comes from the checkout's code cache.
  */
 export { createServer } from 'node:https';

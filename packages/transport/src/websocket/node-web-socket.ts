@@ -16,7 +16,7 @@ export interface NodeWebSocketOptions {
 }
 
 /**
- * Loads the WebSocket class of the package `ws`, because Node 20 has none. The class does not compress messages,
+ * Loads the WebSocket class of the package `ws`, because Node's own lacks these options. The class does not compress messages,
  * because producers already compress record batches if that is useful.
  */
 export async function loadNodeWebSocket({

@@ -5,7 +5,7 @@ import type { Machine } from './machine.ts';
 import { createFakeWorld } from '../../testing/fake-world.ts';
 
 const healthy: Machine = {
-  nodeVersion: '20.19.0',
+  nodeVersion: '26.0.0',
   portProblem: async () => undefined,
   inspect: async () => ({
     isFolder: true,
@@ -72,7 +72,7 @@ describe('doctor', () => {
   });
 
   it.each<[string, Partial<Machine>, number, RegExp]>([
-    ['an old Node', { nodeVersion: '18.20.4' }, 1, /^failed node: 18\.20\.4/],
+    ['an old Node', { nodeVersion: '24.16.0' }, 1, /^failed node: 24\.16\.0/],
     [
       'a port that another program uses',
       { portProblem: async (_, port) => (port === 9094 ? 'EADDRINUSE' : undefined) },

@@ -7,18 +7,16 @@ import type { FolderFacts, Machine } from './machine.ts';
 import { formatBytes } from '../../output/messages.ts';
 
 /** The same version as `engines` in package.json. */
-const NODE_MIN = [20, 19] as const;
+const NODE_MIN = 26;
 const FREE_BYTES_MIN = 1_000_000_000;
 /** With a slower disk, each acknowledgement takes long. */
 const SYNC_MS_GOOD = 20;
 const LOOPBACK = '127.0.0.1';
 
 export function checkNode({ nodeVersion }: Machine): Finding {
-  const [major = 0, minor = 0] = nodeVersion.split('.').map(Number);
-  const isGood = major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1]);
-  return isGood
+  return Number.parseInt(nodeVersion) >= NODE_MIN
     ? ok('node', nodeVersion)
-    : failed('node', nodeVersion, `install Node ${NODE_MIN.join('.')} or newer`);
+    : failed('node', nodeVersion, `install Node ${NODE_MIN} or newer`);
 }
 
 /** The port must be free, or in use by a broker. */

@@ -4,5 +4,5 @@ export const TEMPLATES: Readonly<Record<string, string>> = {
   'team-chat': 'rooms with messages, presence, tasks and a shared note, in React',
   'shared-list': 'the smallest: one list that works offline, in React and TypeScript',
   orders: 'durable XState actors with timers, in React',
-  edge: 'a chat and a poll in Cloudflare Durable Objects; needs Node 22',
+  edge: 'a chat and a poll in Cloudflare Durable Objects',
 };

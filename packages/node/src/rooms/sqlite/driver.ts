@@ -9,12 +9,8 @@ export interface Driver {
   readonly library: string | undefined;
 }
 
-/** From these versions on `node:sqlite` is a release candidate. Before, it prints a warning. */
-function isBuiltInDependable(): boolean {
-  if (process.versions['bun'] || process.versions['deno']) return false;
-  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
-  return major > 25 || (major === 25 && minor >= 7) || (major === 24 && minor >= 15);
-}
+/** Bun and Deno only imitate `node:sqlite`. */
+const isBuiltInDependable = (): boolean => !process.versions['bun'] && !process.versions['deno'];
 
 export function loadDriver(): Driver {
   const reasons: string[] = [];

@@ -49,7 +49,7 @@ export async function openSqliteEngine(options: SqliteEngineOptions): Promise<En
     sqlite = load();
   } catch (error) {
     logger.warn(
-      'SQLite cannot be loaded, so all rows of rooms are kept in memory, the files of their store are removed, and each start reads their whole log: install the optional dependency libsql, or use Node 24',
+      'SQLite cannot be loaded, so all rows of rooms are kept in memory, the files of their store are removed, and each start reads their whole log: install the optional dependency libsql, or use Node 26',
       { reason: messageOf(error) },
     );
     // These files would keep what is erased from now on.

@@ -8,8 +8,7 @@ import { Turns } from './turns.ts';
 
 /**
  * About what these need in the heap at their largest, which is while they wait for a rule or a slow page. A room needs
- * `question` on top while its read rule is asked. test/rooms/unruly/costs.test.ts measures them. Before Node 24,
- * each promise is larger while an asynchronous rule runs (refusals/tracer.ts).
+ * `question` on top while its read rule is asked. test/rooms/unruly/costs.test.ts measures them.
  */
 export const COSTS = {
   room: 1536,

@@ -31,7 +31,7 @@ function replyTo(id: number, job: Job): Reply {
 
 /**
  * This thread makes few objects, so its garbage collector would let many megabytes of buffers gather, and the allocator keeps
- * such memory for good. Node 20 has no `transfer`, and leaves them to the collector.
+ * such memory for good. A runtime without `transfer` leaves them to the collector.
  */
 function free(buffer: ArrayBuffer & { transfer?: (length: number) => unknown }): void {
   buffer.transfer?.(0);
