@@ -2,7 +2,7 @@
 // package, and follows their classes, interfaces, properties and results.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { API, SignatureKind, SymbolFlags, TypeFlags } from 'typescript/unstable/sync';
+import { API, SignatureKind, SymbolFlags, TypeFlags } from 'typescript/sync';
 import { root } from '../tree.mjs';
 
 /**
@@ -19,7 +19,9 @@ export function optionParameters(entries) {
     const compilerOptions = { composite: false, lib: ['esnext', 'dom'], types: ['node'] };
     const base = join(root, 'tsconfig.base.json');
     writeFileSync(config, JSON.stringify({ extends: base, compilerOptions, files }));
-    const { checker, program } = api.updateSnapshot({ openProject: config }).getProject(config);
+    const { checker, program } = api
+      .createSnapshot({ openProjects: [config] })
+      .getConfiguredProject(config);
     const search = new Search(checker);
     for (const file of files) search.addModule(program.getSourceFile(file));
     return search.run();

@@ -34,7 +34,8 @@ export async function nodeLibrary() {
     platform: 'node',
     external: PEER_DEPENDENCIES,
     resolve: { conditionNames: ['node', 'module', 'import', 'default'] },
-    transform: { target: 'node26' },
+    // Other runtimes and the bundlers of apps read these files too, and not all of them know `using`.
+    transform: { target: 'es2024' },
     preserveEntrySignatures: 'allow-extension',
     // The bundler cannot merge the chunks of the start, so `groupsOfStart` does.
     checks: {

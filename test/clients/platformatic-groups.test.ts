@@ -1,4 +1,4 @@
-/** Tests the consumer protocol (KIP-848) with @platformatic/kafka 1.35. */
+/** Tests the consumer protocol (KIP-848) with @platformatic/kafka. */
 import {
   Consumer,
   MessagesStreamModes,

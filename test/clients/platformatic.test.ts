@@ -1,5 +1,5 @@
 /**
- * Tests the broker with @platformatic/kafka 1.35. This client uses the flexible versions of requests (KIP-482) where
+ * Tests the broker with @platformatic/kafka. This client uses the flexible versions of requests (KIP-482) where
  * they exist. Its Fetch requests name topics by id.
  */
 import {

@@ -24,7 +24,7 @@ const START_TIMEOUT_MS = 60_000;
 export const BUNDLERS: readonly Tool[] = [
   serving('Vite, development', ['vite@8'], 'vite/bin/vite.js', ['--port', '0']),
   building('Vite, build', ['vite@8'], 'vite/bin/vite.js', ['build', '--outDir', 'out']),
-  building('webpack 5', ['webpack@5', 'webpack-cli@6'], 'webpack/bin/webpack.js', [
+  building('webpack 5', ['webpack@5', 'webpack-cli@8'], 'webpack/bin/webpack.js', [
     '--entry=./page.js',
     '--output-path=out',
     '--output-filename=page.js',
@@ -37,7 +37,7 @@ export const BUNDLERS: readonly Tool[] = [
     '--format=esm',
     '--outdir=out',
   ]),
-  building('Rollup', ['rollup@4', '@rollup/plugin-node-resolve@16'], 'rollup/dist/bin/rollup', [
+  building('Rollup', ['rollup@5', '@rollup/plugin-node-resolve@16'], 'rollup/dist/bin/rollup', [
     'page.js',
     '--plugin=@rollup/plugin-node-resolve={browser:true}',
     '--dir=out',

@@ -26,7 +26,7 @@ export const RUNNERS: readonly Tool[] = [
     ['--testMatch', '**/in-runner.test.mjs', '--transform', '{}'],
     { NODE_OPTIONS: '--experimental-vm-modules' },
   ),
-  runner('Vitest', ['vitest@4'], 'vitest/vitest.mjs', ['run', '--globals']),
+  runner('Vitest', ['vitest@5'], 'vitest/vitest.mjs', ['run', '--globals']),
 ];
 
 function runner(

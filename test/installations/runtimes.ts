@@ -16,7 +16,7 @@ export const RUNTIMES: readonly Tool[] = [
   server('Deno', 'deno@2', '.bin/deno', ['run', '--allow-all']),
   {
     name: 'Cloudflare’s workerd',
-    packages: ['miniflare@4', 'esbuild@0'],
+    packages: ['miniflare@5', 'esbuild@0'],
     async check(installation, broker) {
       execFileSync(
         installation.tool('.bin/esbuild'),

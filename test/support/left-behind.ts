@@ -81,9 +81,13 @@ function sweep(): void {
 const handles = (): readonly object[] =>
   (process as unknown as { _getActiveHandles(): object[] })._getActiveHandles();
 
+/** Node opens each at its first use, which may be an import of `node:process`. */
+const isStandardStream = (handle: { readonly fd?: number }): boolean =>
+  (handle.fd ?? Infinity) <= 2;
+
 /** The listeners are removed first, because a client would connect again. */
 function leftoversOf(handle: object): readonly Leftover[] {
-  if (handle === process.stdout || handle === process.stderr || shared.has(handle)) return [];
+  if (isStandardStream(handle) || shared.has(handle)) return [];
   if (handle instanceof ChildProcess)
     return [
       {

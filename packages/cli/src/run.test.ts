@@ -13,7 +13,7 @@ describe('odradek', () => {
     for (const name of ['up', 'topic', 'produce', 'tail', 'Examples:'])
       expect(help.out).toContain(name);
     expect((await odradek('tail --help')).out).toMatch(
-      /default:\s+-10,\s+the last 10 records\s+of each partition/,
+      /default:\s+-10,\s+the last 10\s+records\s+of each partition/,
     );
   });
 

@@ -1,5 +1,5 @@
 /**
- * Produces and consumes the test records of records.test.ts with the Kafka client @platformatic/kafka 1.35.
+ * Produces and consumes the test records of records.test.ts with the Kafka client @platformatic/kafka.
  */
 import { Consumer, MessagesStreamModes, Producer } from '@platformatic/kafka';
 import type { Sample } from '../record-cases.ts';

@@ -19,44 +19,32 @@ interface TheirApi {
   ) => unknown;
 }
 
-/** Messages that version 1.35 decodes differently from Kafka, and the differences. */
-const KNOWN_DIFFERENCES: Readonly<Record<string, string>> = {
-  alterPartitionReassignmentsV1: 'leaves out allowReplicationFactorChange',
-  alterPartitionV3: 'topicId as a string, isr as one number',
-  consumerGroupDescribeV0: 'subscribedTopicNames as one string',
-  describeConfigsV2: 'reads the fields of version 3',
-  listTransactionsV2: 'reads an errorMessage that does not exist',
-  metadataV9: 'clusterAuthorizedOperations as one byte',
-  metadataV10: 'clusterAuthorizedOperations as one byte',
-  offsetForLeaderEpochV4: 'partition before errorCode',
-};
-
 const theirs = Object.entries(platformatic as unknown as Record<string, Partial<TheirApi>>)
   .filter((entry): entry is [string, TheirApi] => entry[1]?.parseResponse !== undefined)
-  .filter(([, { api }]) => apis.some(({ key }) => key === api.key));
+  // The client also knows versions that Kafka 4 has removed.
+  .filter(([, { api }]) =>
+    apis.some(({ key, response }) => key === api.key && api.version >= response.info.versions[0]),
+  );
 
 describe('@platformatic/kafka decodes our responses', () => {
   it('for a large number of messages', () => {
     expect(theirs.length).toBeGreaterThan(90);
   });
 
-  it.each(theirs.filter(([name]) => !(name in KNOWN_DIFFERENCES)))(
-    '%s',
-    (_, { api, parseResponse }) => {
-      const { response } = apis.find(({ key }) => key === api.key)!;
-      for (const seed of seeds(3)) {
-        const arbitrary = arbitraryBody(response, api.version, seeded(seed));
-        const ours = decodablePart(arbitrary as Values, response.shape(), api.version);
-        const bytes = Buffer.concat(encode(response, api.version, ours as never));
-        const reader = platformatic.Reader.from(bytes);
-        const read = toOurTypes(parseResponse(0, api.key, api.version, reader));
-        expect(read).toEqual(common(ours, read));
-        // @platformatic/kafka does not read the tagged fields at the end: those of the response and those of its last
-        // struct. Without fields each takes one byte.
-        expect(reader.remaining).toBeLessThanOrEqual(2);
-      }
-    },
-  );
+  it.each(theirs)('%s', (_, { api, parseResponse }) => {
+    const { response } = apis.find(({ key }) => key === api.key)!;
+    for (const seed of seeds(3)) {
+      const arbitrary = arbitraryBody(response, api.version, seeded(seed));
+      const ours = decodablePart(arbitrary as Values, response.shape(), api.version);
+      const bytes = Buffer.concat(encode(response, api.version, ours as never));
+      const reader = platformatic.Reader.from(bytes);
+      const read = toOurTypes(parseResponse(0, api.key, api.version, reader));
+      expect(read).toEqual(common(ours, read));
+      // @platformatic/kafka does not read the tagged fields at the end: those of the response and those of its last
+      // struct. Without fields each takes one byte.
+      expect(reader.remaining).toBeLessThanOrEqual(2);
+    }
+  });
 });
 
 type Values = Record<string, unknown>;
@@ -74,7 +62,7 @@ function decodablePart(body: Values, shape: Shape, version: number): Values {
     const inner = kind.type === 'array' ? kind.element : kind;
     if (/errorCode$/i.test(name)) result[name] = 0;
     else if (name === 'recordErrors') result[name] = [];
-    else if (inner.type === 'records') result[name] = null;
+    else if (inner.type === 'records') result[name] = new Uint8Array();
     else if (inner.type !== 'struct' || value === null) result[name] = value;
     else if (kind.type !== 'array')
       result[name] = decodablePart(value as Values, inner.shape, version);
@@ -103,7 +91,7 @@ function toOurTypes(value: unknown): unknown {
 /** Keeps only the fields that both implementations have with the same name. */
 function common(ours: unknown, theirs: unknown): unknown {
   if (Array.isArray(theirs)) {
-    return ((ours ?? []) as unknown[]).map((element, i) => common(element, theirs[i]));
+    return Array.from((ours ?? []) as unknown[], (element, i) => common(element, theirs[i]));
   }
   if (typeof theirs !== 'object' || theirs === null || theirs instanceof Uint8Array) return ours;
   const known = ours as Values;

@@ -60,7 +60,7 @@ const requests: readonly (readonly [string, readonly unknown[], unknown])[] = [
   ['metadataV12', [[], true, true], { topics: [], includeTopicAuthorizedOperations: true }],
   [
     'metadataV12',
-    [['wörter', 'b']],
+    [['wörter', 'b'], false],
     {
       topics: [{ name: 'wörter' }, { name: 'b' }],
       allowAutoTopicCreation: false,
