@@ -2,7 +2,7 @@
 import { WorkSlices } from '@odradek/ports';
 import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
-import { REFUSE_COPY } from '../schema/copies.ts';
+import { REFUSE_COPY, REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { changingCursors, cursorOf, cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import { NOW_MS } from '../tables/calls.ts';
@@ -272,12 +272,24 @@ export class Cursors {
   }
 
   async #noteIncarnation(incarnation: string): Promise<void> {
-    const loss = await this.log.noteIncarnation(incarnation, () => findLoss(this));
+    const loss = await this.log.noteIncarnation(incarnation, async () => {
+      await this.#recheckAfterRestart();
+      return findLoss(this);
+    });
     if (loss !== undefined)
       this.port.logger.warn(
         'Postgres lacks changes that the rooms have shown, as after a restore or a failover: calls that pages have made on them are refused',
         { topics: loss.topics.join() },
       );
+  }
+
+  /**
+   * A restore or a failover can take back rights that rules read from any table. This comes before the log notes the
+   * incarnation, so a crash repeats it. Rules must not be asked while a restore has left their tables empty.
+   */
+  async #recheckAfterRestart(): Promise<void> {
+    await this.sql.run(bookkeeping(`do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`));
+    await this.port.recheck({});
   }
 
   async verified(polled: Polled): Promise<Polled> {

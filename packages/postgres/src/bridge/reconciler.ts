@@ -99,10 +99,10 @@ export class Reconciler {
   /** A step that has to be repeated resolves with the same progress. */
   async step(progress: Progress, skipsLocked: boolean): Promise<Step> {
     const step = await this.#step(progress, skipsLocked);
-    const { topic, phase, changed, deleted } = step.progress.report;
+    const { topic, phase, added, changed, deleted } = step.progress.report;
     const { port, orderedWithRechecks } = this.#cursors;
     // The recheck that came with such a change has seen the rows as they were before.
-    const hasCorrected = phase === 'done' && !this.#isDry && changed + deleted > 0;
+    const hasCorrected = phase === 'done' && !this.#isDry && added + changed + deleted > 0;
     if (hasCorrected && orderedWithRechecks.includes(topic)) await port.recheck({});
     return step;
   }
