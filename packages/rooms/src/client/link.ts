@@ -326,6 +326,8 @@ export type ToFront =
       readonly roomsAtRisk?: number | undefined;
       /** How many messages `verify calls` the session has taken. Their rooms count in `unverified` from then on. */
       readonly callChecks?: number | undefined;
+      /** How many connections of the session, or attempts at one, have failed. */
+      readonly failedAttempts?: number | undefined;
     }
   | WritesChange
   | MessageOf<FromServer, 'erased'>

@@ -78,6 +78,22 @@ describe('after a restore', () => {
     expect((await missing()).length).toBeLessThanOrEqual(pending);
   });
 
+  it('a page that signs out between two attempts to connect tries at once', async () => {
+    const { world, page, front, missing } = await start(3);
+    await world.wait(120_000);
+    page.setOffline(false, false);
+    expect(front.getSnapshot().connection).toBe('offline');
+    const { pending } = await world.result(front.verifiedUnsent());
+    expect((await missing()).length).toBeLessThanOrEqual(pending);
+  });
+
+  it('a page that signs out without a network waits only for that attempt', async () => {
+    const { world, front } = await start(3);
+    const startMs = world.scheduler.nowMs;
+    expect(await world.result(front.verifiedUnsent())).toMatchObject({ pending: 0, unverified: 0 });
+    expect(world.scheduler.nowMs - startMs).toBeLessThan(1000);
+  });
+
   it('the server proves the end of its log once, and not for each room', async () => {
     const { world, page, front, rooms, comeBack, sent } = await start(400);
     await comeBack();

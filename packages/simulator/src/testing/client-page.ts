@@ -119,10 +119,11 @@ export class ClientPage {
     this.session = undefined;
   }
 
-  setOffline(isOffline: boolean): void {
+  /** `isNoticed` is false if the browser has no event for it, as when a server is back. */
+  setOffline(isOffline: boolean, isNoticed = true): void {
     this.#isOffline = isOffline;
     if (isOffline) for (const connection of this.#connections.splice(0)) connection.destroy();
-    else this.session?.wake();
+    else if (isNoticed) this.session?.wake();
   }
 
   #start(): ReturnType<typeof startClient> {

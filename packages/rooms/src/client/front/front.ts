@@ -53,6 +53,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   #roomsAtRisk: number | undefined;
   /** As in the session's status. */
   #callChecks: number | undefined;
+  #failedAttempts: number | undefined;
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -187,8 +188,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const { clock, mirror, wants, publisher } = this.#context;
     const timer = new Timer(clock);
     const lanes = await publisher.keptLanes();
-    // A page may open its rooms only to sign out.
-    const isEarly = this.#status.connection === 'connecting' && lanes.length > 0;
+    // A page may open its rooms only to sign out, or a restored server may be back while it waits for its next attempt.
+    const isEarly = this.#status.connection !== 'online' && lanes.length > 0;
+    const isResting = isEarly && this.#status.connection === 'offline';
+    const failedBefore = isResting ? this.#failedAttempts : undefined;
+    if (failedBefore !== undefined) this.resume();
     // A database can be restored while the connection lasts.
     const hasCalls = lanes.some((it) => it.hasCalls);
     let checksBefore: number | undefined;
@@ -206,8 +210,12 @@ export class RoomFront implements Store<RoomsSnapshot> {
         const isUnheard = checksBefore !== undefined && checksBefore === this.#callChecks;
         const asks = isOnline && (isUnheard || mirror.unverified);
         if (asks) wants.send({ type: 'verify', isForAll: true });
+        const isRetrying =
+          connection === 'offline' &&
+          failedBefore !== undefined &&
+          failedBefore === this.#failedAttempts;
         // Another tab may be taking the lead.
-        return !timer.isSet || !(asks || connection === 'connecting') || undefined;
+        return !timer.isSet || !(asks || isRetrying || connection === 'connecting') || undefined;
       });
       timer.clear();
     }
@@ -271,6 +279,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
         this.#roomsAtRisk = message.roomsAtRisk ?? 0;
         this.#callChecks = message.callChecks;
+        this.#failedAttempts = message.failedAttempts;
         this.#context.mirror.setUnverified(message.unverified);
         this.#verifying.check();
         return this.#changed();

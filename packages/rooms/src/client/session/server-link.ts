@@ -105,6 +105,8 @@ export class ServerLink {
   welcome: Welcome | undefined;
   /** Whether `credentials` has failed or hangs. */
   lacksToken = false;
+  /** As in the session's status. */
+  failedAttempts = 0;
   readonly lentRows: LentRows;
   readonly #options: ServerLinkOptions;
   readonly #tokenTimer: Timer;
@@ -460,6 +462,7 @@ export class ServerLink {
       this.#state.send('retry.due');
       return;
     }
+    this.failedAttempts++;
     const status = { ...FIRST_STATUS, lastError, unauthenticated, stalled };
     const event = stalled === undefined ? 'attempt.failed' : 'attempt.hopeless';
     this.#state.send(event, { ...status, connection: 'offline' });

@@ -324,7 +324,7 @@ export class RoomSession {
     const problem = this.#outbox.problem ?? this.#cache.problem;
     const user = this.#user ?? (id === undefined ? undefined : { id });
     const storageProblem = problem && `the storage of rooms has failed: ${problem}`;
-    const { status, welcome, lacksToken } = this.#server;
+    const { status, welcome, lacksToken, failedAttempts } = this.#server;
     return {
       type: 'status',
       status: { ...status, user, storageProblem },
@@ -337,6 +337,7 @@ export class RoomSession {
       unverified: this.#recovery.unverified,
       roomsAtRisk: this.#recovery.roomsAtRisk,
       callChecks: this.#recovery.callChecks,
+      failedAttempts,
     };
   }
 
