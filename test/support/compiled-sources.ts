@@ -30,6 +30,8 @@ export function compiledSources(): Plugin {
   return {
     name: 'compiled-sources',
     enforce: 'pre',
+    // Vitest does not resolve the imports of a test file from its cache, so changed sources would not be compiled.
+    config: () => ({ test: { fsModuleCache: false } }),
     configureVitest({ vitest }) {
       isWatching = vitest.config.watch;
     },
