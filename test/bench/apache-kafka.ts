@@ -1,6 +1,6 @@
 /**
  * Starts a real Apache Kafka with its default configuration. The broker and the controller run in one process, as in
- * Kafka's quickstart. This module needs Java 17 and Maven, and fails with a message if they are missing.
+ * Kafka's quickstart. This module needs Java 25 and Maven, and fails with a message if they are missing.
  */
 import { execFile, execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
@@ -147,7 +147,7 @@ const fetchJars = (root: string, progress: (line: string) => void): string => {
     });
   } catch (cause) {
     throw new Error(
-      'Apache Kafka could not be downloaded. --peer kafka needs Java 17, Maven and access to a Maven repository',
+      'Apache Kafka could not be downloaded. --peer kafka needs Java 25, Maven and access to a Maven repository',
       { cause },
     );
   }

@@ -15,7 +15,7 @@ const PERCENT_MIN = 95;
 const RECORD = 'scripts/generate/figures/zookeeper-curator.json';
 const USAGE = `Usage: node test/zookeeper/curator/run.mjs [options]
 
-Runs Apache Curator's tests of its recipes against ZooKeeper and against Odradek. Needs a JDK 17 or newer and Maven.
+Runs Apache Curator's tests of its recipes against ZooKeeper and against Odradek. Needs a JDK 25 or newer and Maven.
 
   --side NAME    run only zookeeper or odradek, and use the kept results of the other side
   --only NAMES   run only these classes or tests, for example TestNodeCache,TestLeaderLatch#testWaiting
