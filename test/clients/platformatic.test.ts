@@ -206,7 +206,7 @@ describe('a group of @platformatic/kafka consumers', () => {
     };
     const isShared = async (count: number): Promise<boolean> => {
       const group = (await admin.describeGroups({ groups: ['plt-team'] })).get('plt-team')!;
-      if (group.state !== 'STABLE' || group.members.size !== count) return false;
+      if (group.state !== 'Stable' || group.members.size !== count) return false;
       const owned = [...group.members.values()].map(
         (it) => it.assignments?.get('plt-shared')?.partitions ?? [],
       );
@@ -436,7 +436,7 @@ describe('the admin client of @platformatic/kafka (groups and records)', () => {
       protocolType: 'consumer',
       groupType: 'classic',
     });
-    expect((await admin.listGroups({ states: ['DEAD'] })).has('plt-grouped-team')).toBe(false);
+    expect((await admin.listGroups({ states: ['Dead'] })).has('plt-grouped-team')).toBe(false);
     expect([...(await admin.listGroups({ types: ['consumer'] })).keys()]).toEqual([]);
     const group = (
       await admin.describeGroups({
@@ -445,7 +445,7 @@ describe('the admin client of @platformatic/kafka (groups and records)', () => {
       })
     ).get('plt-grouped-team')!;
     const [described] = group.members.values();
-    expect(group).toMatchObject({ state: 'STABLE', protocolType: 'consumer' });
+    expect(group).toMatchObject({ state: 'Stable', protocolType: 'consumer' });
     expect(described).toMatchObject({ clientId: 'test', clientHost: '/127.0.0.1' });
     expect(described!.assignments!.get('plt-grouped')!.partitions).toEqual([0]);
     const [found] = await admin.findCoordinator({ keyType: GROUP, keys: ['plt-grouped-team'] });
@@ -463,7 +463,7 @@ describe('the admin client of @platformatic/kafka (groups and records)', () => {
     await until(
       async () =>
         (await admin.describeGroups({ groups: ['plt-grouped-team'] })).get('plt-grouped-team')!
-          .state === 'EMPTY',
+          .state === 'Empty',
     );
     await admin.deleteGroups({ groups: ['plt-grouped-team'] });
     expect((await admin.listGroups()).has('plt-grouped-team')).toBe(false);
