@@ -6,7 +6,7 @@
 import { mkdirSync, readFileSync, readdirSync, renameSync } from 'node:fs';
 import { rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { init, parse } from 'es-module-lexer';
 import { transform } from 'esbuild';
@@ -50,6 +50,7 @@ export function compiledSources(): Plugin {
 async function compileChangedFiles(): Promise<ReadonlySet<string>> {
   await init();
   const packages = readdirSync(join(ROOT, 'packages')).map((name) => join(ROOT, 'packages', name));
+  refuseNestedLibraries(packages);
   const sources = [...packages, join(ROOT, 'demo')]
     .map((folder) => join(folder, 'src'))
     .concat(join(ROOT, 'test'))
@@ -66,6 +67,16 @@ async function compileChangedFiles(): Promise<ReadonlySet<string>> {
   for (let at = 0; at < sources.length; at += FILES_AT_ONCE)
     await Promise.all(sources.slice(at, at + FILES_AT_ONCE).map((it) => update(it, settingsMs)));
   return new Set(sources);
+}
+
+/** A compiled file finds only the libraries of the root, so it would get another version than its source. */
+function refuseNestedLibraries(packages: readonly string[]): void {
+  const lock = readFileSync(join(ROOT, 'package-lock.json'), 'utf8');
+  const nested = packages.find((it) => lock.includes(`"packages/${basename(it)}/node_modules/`));
+  if (nested !== undefined)
+    throw new Error(
+      `${nested} has libraries of its own: move them to the root in package-lock.json`,
+    );
 }
 
 /**
