@@ -159,6 +159,25 @@ describe("the app's server", () => {
     expect(await text(response)).toBe(body);
   });
 
+  it.each(['/', '/bus', '/bus/pages/open', '/kafka'])(
+    'answers a request for a WebSocket at %s that has a body, as does the broker',
+    async (path) => {
+      const headers = {
+        ...{ connection: 'Upgrade', upgrade: 'websocket', 'content-length': 200_000 },
+        ...{ 'sec-websocket-version': 13, 'sec-websocket-key': 'A'.repeat(22) + '==' },
+      };
+      await using own = await siteOf(broker, (_request, response) => response.writeHead(404).end());
+      await using withPort = await startTestBroker({ app, logger, httpPort: 0 });
+      for (const origin of [`http://${own.host}`, withPort.url]) {
+        const sent = httpRequest(origin + path, { headers, agent: false });
+        sent.write('the beginning');
+        const [response] = (await once(sent, 'response')) as [IncomingMessage];
+        sent.on('error', () => {}).destroy();
+        expect(response.statusCode).not.toBe(101);
+      }
+    },
+  );
+
   it('can close while pages are connected', async () => {
     const own = await siteOf(broker);
     using page = await HandMadePage.signIn(own.url, 'ann');

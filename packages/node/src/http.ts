@@ -172,6 +172,7 @@ const serverOptions: ServerOptions = {
   keepAliveTimeout: keepAliveTimeoutMs,
   connectionsCheckingInterval: timeoutCheckMs,
   noDelay: true,
+  shouldUpgradeCallback: (request) => !isOrdinary(request),
 };
 
 /** Includes WebSockets, which begin as HTTP requests. */
@@ -237,8 +238,17 @@ export function send(response: ServerResponse, request: IncomingMessage, reply: 
 }
 
 /**
- * Some clients, such as Java's, offer HTTP/2 as an upgrade with every request. The server gets such a request again
- * without the offer. False for any other upgrade.
+ * Whether a request that asks for an upgrade is to be answered without one. Some clients, such as Java's, offer HTTP/2
+ * with every request. And no request for a WebSocket has a body: Node would hand over a stream that is no socket.
+ */
+export const isOrdinary = ({ headers }: IncomingMessage): boolean =>
+  headers.upgrade === 'h2c' ||
+  headers['transfer-encoding'] !== undefined ||
+  Number(headers['content-length'] ?? 0) !== 0;
+
+/**
+ * For runtimes that lack Node's `shouldUpgradeCallback`. The server gets a request that offers HTTP/2 again without the
+ * offer. False for any other upgrade.
  */
 export function declineHttp2(
   server: Server,

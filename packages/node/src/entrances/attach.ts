@@ -3,7 +3,8 @@
  *
  * Every listener of the event 'upgrade' gets every request, and many end the sockets that they do not know: those of
  * Next.js, Socket.IO and `ws`. So this module wraps the server's `emit`, and the others never see a page's request. It
- * also wraps `close`, which waits for all WebSockets and has no event for its beginning.
+ * also wraps `close`, which waits for all WebSockets and has no event for its beginning, and `shouldUpgradeCallback`,
+ * which decides whether a request is an upgrade.
  */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type * as Http2 from 'node:http2';
@@ -11,7 +12,7 @@ import { createRequire } from 'node:module';
 import { Server as NetServer, type Socket } from 'node:net';
 import type { Clock, Connection } from '@odradek/ports';
 import { createWebSocketAcceptor } from '@odradek/transport/websocket';
-import { declineHttp2, refuseUpgrade } from '../http.ts';
+import { declineHttp2, isOrdinary, refuseUpgrade } from '../http.ts';
 import type { PageAcceptorOptions, RequestAcceptor } from './web-listener.ts';
 
 const PATH = /^\/[\w.~/%@:-]*$/;
@@ -88,6 +89,13 @@ export function attachTo(
     acceptor.handleUpgrade(message, socket, head);
     return true;
   });
+  const restoreUpgrading = wrap(server, 'shouldUpgradeCallback', (request) => {
+    const message = request as IncomingMessage;
+    if (phase === 'detached' || !isOrdinary(message)) return undefined;
+    const target = message.url ?? '';
+    const isOurs = target.split('?', 1)[0] === path || requests.takes(target);
+    return isOurs || server.listenerCount('upgrade') === 1 ? false : undefined;
+  });
   const restoreClose = wrap(server, 'close', () => {
     if (phase === 'open') phase = 'closed';
     disconnect();
@@ -97,6 +105,7 @@ export function attachTo(
     if (phase === 'detached') return;
     phase = 'detached';
     restoreEmit();
+    restoreUpgrading();
     restoreClose();
     server.off('listening', reopen);
     paths.delete(path);
@@ -123,14 +132,15 @@ function emitRequest(
 /** The method runs unless `before` returns a result. Restoring does nothing if somebody has wrapped it again. */
 function wrap(
   server: Server,
-  name: 'emit' | 'close',
-  before: (...args: unknown[]) => true | undefined,
+  name: 'emit' | 'close' | 'shouldUpgradeCallback',
+  before: (...args: unknown[]) => boolean | undefined,
 ): () => void {
-  const original = server[name];
+  const original: ((...args: unknown[]) => unknown) | undefined = Reflect.get(server, name);
+  if (original === undefined) return () => {};
   const wrapper = (...args: unknown[]): unknown =>
     before(...args) ?? Reflect.apply(original, server, args);
   Reflect.set(server, name, wrapper);
-  return () => void (Object.is(server[name], wrapper) && Reflect.set(server, name, original));
+  return () => void (Reflect.get(server, name) === wrapper && Reflect.set(server, name, original));
 }
 
 /** Node emits 'upgrade' only if there is a listener, and otherwise handles the request as an ordinary one. */
