@@ -187,6 +187,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
   async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
     const { clock, mirror, wants, publisher } = this.#context;
     const timer = new Timer(clock);
+    // If the code for files starts later, the caller counts them.
+    const files = this.files.part;
     const lanes = await publisher.keptLanes();
     // A page may open its rooms only to sign out, or a restored server may be back while it waits for its next attempt.
     const isEarly = this.#status.connection !== 'online' && lanes.length > 0;
@@ -219,7 +221,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       });
       timer.clear();
     }
-    const withFiles = (await this.files.part?.verify()) ?? 0;
+    const withFiles = (await files?.verify()) ?? 0;
     const told = this.#roomsAtRisk;
     const stored = await publisher.unsent();
     // A room may be in doubt for both reasons.
