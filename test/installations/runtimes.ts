@@ -31,14 +31,20 @@ export const RUNTIMES: readonly Tool[] = [
         { cwd: installation.folder },
       );
       const module = pathToFileURL(installation.tool('miniflare/dist/src/index.js')).href;
-      const { Miniflare } = (await import(/* @vite-ignore */ module)) as MiniflareModule;
-      const miniflare = new Miniflare({
-        modules: true,
-        script: readFileSync(join(installation.folder, 'edge.out.js'), 'utf8'),
-        compatibilityDate: COMPATIBILITY_DATE,
-        bindings: { BROKER: broker },
-        durableObjects: { EVENTS: { className: 'Events', useSQLite: true } },
-      });
+      const { Miniflare, convertV4MiniflareOptions } = (await import(
+        /* @vite-ignore */ module
+      )) as MiniflareModule;
+      const miniflare = new Miniflare(
+        convertV4MiniflareOptions({
+          cf: false,
+          telemetry: { enabled: false },
+          modules: true,
+          script: readFileSync(join(installation.folder, 'edge.out.js'), 'utf8'),
+          compatibilityDate: COMPATIBILITY_DATE,
+          bindings: { BROKER: broker },
+          durableObjects: { EVENTS: { className: 'Events', useSQLite: true } },
+        }),
+      );
       try {
         const response = await miniflare.dispatchFetch('http://reader/');
         const text = await response.text();
@@ -53,6 +59,7 @@ export const RUNTIMES: readonly Tool[] = [
 ];
 
 interface MiniflareModule {
+  convertV4MiniflareOptions(options: object): object;
   readonly Miniflare: new (options: object) => {
     dispatchFetch(url: string): Promise<{ readonly ok: boolean; text(): Promise<string> }>;
     dispose(): Promise<void>;

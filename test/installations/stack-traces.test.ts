@@ -78,10 +78,10 @@ it('in a production build with source maps', async () => {
   await using site = await serveFolder(join(installation.folder, 'dist'));
   const frames = await framesInPage(site.origin);
   const map = new MapWithSources(await download(`${frames[0]!.file}.map`));
-  const origins = frames.map((frame) => map.originOf(frame));
-  expect(origins.pop()!.text).toMatch(/^defineApp\(/);
-  for (const { source } of origins) expect(source).toContain('node_modules/odradek/dist/lib/page/');
-  expectReadable(origins.map(({ text }) => text));
+  // Vite's minifier inlines the callers, so only the innermost frame is certain to exist.
+  const { source, text } = map.originOf(frames[0]!);
+  expect(source).toContain('node_modules/odradek/dist/lib/page/');
+  expect(text).toMatch(/^\s+.{0,200}\bnew RangeError\(.{0,200}$/);
 });
 
 it('of the console has a map with sources for each of its scripts', () => {

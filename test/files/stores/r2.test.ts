@@ -14,20 +14,22 @@ let miniflare: { readonly ready: Promise<URL>; dispose(): Promise<void> };
 let origin: string;
 
 beforeAll(async () => {
-  const { Miniflare } = createRequire(import.meta.url)(
+  const { Miniflare, convertV4MiniflareOptions } = createRequire(import.meta.url)(
     '../../../.cache/miniflare/node_modules/miniflare',
   );
   const contents = await bundleWorker(new URL('r2-worker.js', import.meta.url));
-  miniflare = new Miniflare({
-    host: '127.0.0.1',
-    // Otherwise it asks Cloudflare for the fields of `request.cf`.
-    cf: false,
-    telemetry: { enabled: false },
-    modules: [{ type: 'ESModule', path: 'worker.js', contents }],
-    compatibilityDate: '2026-04-26',
-    durableObjects: { TENANTS: { className: 'Tenant', useSQLite: true } },
-    r2Buckets: ['FILES', ...blobStoreContract.map((_, at) => `EMPTY_${at}`)],
-  });
+  miniflare = new Miniflare(
+    convertV4MiniflareOptions({
+      host: '127.0.0.1',
+      // Otherwise it asks Cloudflare for the fields of `request.cf`.
+      cf: false,
+      telemetry: { enabled: false },
+      modules: [{ type: 'ESModule', path: 'worker.js', contents }],
+      compatibilityDate: '2026-04-26',
+      durableObjects: { TENANTS: { className: 'Tenant', useSQLite: true } },
+      r2Buckets: ['FILES', ...blobStoreContract.map((_, at) => `EMPTY_${at}`)],
+    }),
+  );
   origin = (await miniflare.ready).origin;
 });
 afterAll(() => miniflare?.dispose());
