@@ -164,7 +164,7 @@ describe("the app's server", () => {
     async (path) => {
       const headers = {
         ...{ connection: 'Upgrade', upgrade: 'websocket', 'content-length': 200_000 },
-        ...{ 'sec-websocket-version': 13, 'sec-websocket-key': 'A'.repeat(22) + '==' },
+        ...{ 'sec-websocket-version': '13', 'sec-websocket-key': 'A'.repeat(22) + '==' },
       };
       await using own = await siteOf(broker, (_request, response) => response.writeHead(404).end());
       await using withPort = await startTestBroker({ app, logger, httpPort: 0 });

@@ -13,7 +13,11 @@ export const browserProvider = (browser: string, open: OpenPage): BrowserProvide
     name: `plain-${browser}`,
     supportedBrowser: [browser],
     options: {},
-    providerFactory: () => new PlainProvider(browser, open),
+    providerFactory(project) {
+      // Vitest asks for a size before each file. These browsers keep that of their window.
+      project.browser!.registerCommand('__vitest_viewport' as never, () => undefined as never);
+      return new PlainProvider(browser, open);
+    },
   });
 
 /** Vitest controls a test through the page itself. So the provider only has to open the page. */

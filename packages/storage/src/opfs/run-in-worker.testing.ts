@@ -54,9 +54,9 @@ export async function runTests(load: () => Promise<unknown>): Promise<void> {
     snapshotOptions: { expand: false },
     expect: {},
   };
-  // `expect` needs this.
+  // The runner and `expect` need this.
   Object.assign(globalThis, {
-    __vitest_worker__: { config, filepath: '/worker', providedContext: {} },
+    __vitest_worker__: { config, filepath: '/worker', providedContext: {}, ctx: {} },
   });
   try {
     const files = (await startTests(['/worker'], {
