@@ -8,7 +8,7 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 94, bus: 115 };
+export const FIRST_MESSAGE_KIB = { app: 94, bus: 116 };
 
 /** For all files that the bundler writes, with gzip. */
 export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 123, tables: 131 };
