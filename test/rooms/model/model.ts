@@ -130,7 +130,10 @@ export class Model {
     const at = first ?? ++this.#now;
     const version = write.isCall ? this.version : write.version;
     const room = this.room(write.room);
-    if (hasRight && undoesLaterWrite(room, write, at)) this.supersededCalls.add(write.id);
+    // A page drops the writes of a deleted room or of its erased user without a report.
+    const isDropped = isSuperseded(room, write, at);
+    if (hasRight && !isDropped && undoesLaterWrite(room, write, at))
+      this.supersededCalls.add(write.id);
 
     const isAccepted = hasRight && apply(room, { ...write, version }, at, this.#isEarly(write));
     if (first === undefined) this.outcomes.set(write.id, isAccepted ? 'accepted' : 'refused');
