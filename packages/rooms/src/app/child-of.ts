@@ -13,7 +13,8 @@ export interface ParentLink {
   readonly parent: AnyTopic;
   /** The child's field that holds the key of its parent. */
   readonly field: string;
-  readonly hasRule: boolean;
+  /** The app's own function, if it has passed one. */
+  readonly rule?: ((...args: never[]) => unknown) | undefined;
 }
 
 // oxlint-disable-next-line typescript/no-explicit-any -- the rule gets only what a parent's schema returns
@@ -68,7 +69,7 @@ export function childOf<U extends User, P, In, Out, Parent>(
       throw new TypeError('the result of childOf must itself be the view of a table');
     return rule === undefined || rule(user, row as ChildRow<Out, P, Parent>);
   };
-  const parentLink: ParentLink = { parent, field, hasRule: rule !== undefined };
+  const parentLink: ParentLink = { parent, field, rule };
   return Object.assign(view, { parentLink });
 }
 

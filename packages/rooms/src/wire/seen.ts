@@ -2,6 +2,7 @@
  * What a tab had shown of a topic with a view when its user made a write. It travels as JSON in the write's `origin`. Without a view, a call has only `[boundMs, offset]` there, or the `[boundMs]` of another room or topic.
  * An update of a set has `[boundMs]` if it repeats what the room had at that time.
  */
+import type { Premise } from './premises.ts';
 
 /** A row that the tab had. The offset is -1 if it had it only from a pending write. */
 export type SeenRow = readonly [
@@ -30,7 +31,11 @@ export type Seen = readonly [
   isWatched?: 0 | 1,
   /** The browser's last write that was refused because of a restore. A further restore may have lost that refusal. It is added when the write is sent. */
   lastUndone?: number,
+  premises?: readonly Premise[],
 ];
+
+/** Servers end the connection of a page that sends a longer one. */
+export const ORIGIN_LENGTH_MAX = 2048;
 
 /** So many fit into an `origin`. */
 export const SEEN_ROWS_MAX = 32;

@@ -55,6 +55,14 @@ const BUGS: readonly RoomEdit[] = [
     replace:
       'if (PLANTED || landmark === undefined || landmark[1] <= secondOf(acceptedMs)) return false;',
   },
+  {
+    name: 'restores.premiseIgnored',
+    what: 'a write lands on a public row because the pending write that hides it is cancelled',
+    seed: 1,
+    file: `${ROOMS}/server/admission/premises.ts`,
+    find: 'if (premises === undefined) return undefined;',
+    replace: 'if (PLANTED || premises === undefined) return undefined;',
+  },
 ];
 
 export const RESTORE_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);

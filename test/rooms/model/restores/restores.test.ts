@@ -21,8 +21,13 @@ let earlier: EarlierClient;
 /** The seeds that have passed without a bug. */
 const sound = new Set<number>();
 
+async function runBoth(options: run.RunOptions): Promise<void> {
+  await model.runSeed(options);
+  await model.runSeed({ ...options, hasCancels: true });
+}
+
 async function runWithoutBug(seed: number): Promise<void> {
-  if (!sound.has(seed)) await model.runSeed({ seed, earlier, counts });
+  if (!sound.has(seed)) await runBoth({ seed, earlier, counts });
   sound.add(seed);
 }
 
@@ -55,7 +60,7 @@ it.each(RESTORE_BUGS)(
   { timeout: SEARCH_MS },
   async ({ name, seed: firstSeed }) => {
     const passes = (seed: number): Promise<boolean> =>
-      model.runSeed({ seed, earlier }).then(
+      runBoth({ seed, earlier }).then(
         () => true,
         () => false,
       );

@@ -2,8 +2,9 @@
  * Users write, go offline and return, while backups are made and restored. The model is three promises:
  *
  * - The outsider never sees what a user has written on a task that the user's page showed as private.
- * - Nothing is refused unless a restore has come since the page last had the present rows.
- * - In the end each write is stored or refused.
+ * - Nothing is refused unless a restore has come since the page last had the present rows, or its user has cancelled an earlier
+ *   write that hides the same task.
+ * - In the end each write is stored, refused or cancelled.
  *
  * It needs no test runner, so it can be bundled with planted bugs.
  */
@@ -61,6 +62,8 @@ const WEIGHTS = {
 export const ENTRIES: readonly string[] = [
   ...Object.keys(WEIGHTS),
   'compaction',
+  'cancelled write',
+  'cancelled hiding',
   ...['rows', 'query', 'follow', 'earlier'].flatMap((reading) => [
     `secret of ${reading} stored`,
     `secret of ${reading} refused`,
@@ -72,6 +75,8 @@ export interface RunOptions {
   readonly earlier: EarlierClient;
   /** The restores take back only the topic of the rows. The state topic and the server's store stay as they are. */
   readonly isTopicAlone?: boolean;
+  /** Users also cancel pending writes. */
+  readonly hasCancels?: boolean;
   /** Gets how often each operation has run, and what has become of the secrets. */
   readonly counts?: Record<string, number>;
 }
@@ -79,15 +84,21 @@ export interface RunOptions {
 interface Made {
   readonly user: User;
   readonly id: string;
+  readonly key: string;
   readonly text: string;
+  readonly hides: boolean;
+  readonly cancel: RoomWrite['cancel'];
+  isSettled: boolean;
+  isCancelled: boolean;
   mayBeRefused: boolean;
 }
 
 /** Rejects with the list of the operations if a promise is broken. */
 export async function runSeed(options: RunOptions): Promise<void> {
-  const { seed, earlier, isTopicAlone = false, counts = {} } = options;
+  const { seed, earlier, isTopicAlone = false, hasCancels = false, counts = {} } = options;
   const random = new SeededRandom(seed, 'restores');
   const compactions = new SeededRandom(seed, 'compactions');
+  const cancels = new SeededRandom(seed, 'cancels');
   const world = await startBoard(app, { seed, settings: { 'log.cleaner.backoff.ms': '1000' } });
   const onServer = () => world.servers[0]!.server!.room(ROOM);
   const count = (entry: string): void => void (counts[entry] = (counts[entry] ?? 0) + 1);
@@ -135,8 +146,27 @@ export async function runSeed(options: RunOptions): Promise<void> {
   }
 
   async function write(user: User, writing: Writing, key: string, text: string): Promise<void> {
-    const { id } = await world.result(writing(user.room, key, text));
-    made.push({ user, id, text, mayBeRefused: outdated.has(user) });
+    const { id, cancel, settled } = await world.result(writing(user.room, key, text));
+    const it: Made = {
+      ...{ user, id, key, text, cancel, hides: writing === hide },
+      ...{ isSettled: false, isCancelled: false, mayBeRefused: outdated.has(user) },
+    };
+    made.push(it);
+    if (hasCancels) void settled().then(() => (it.isSettled = true));
+  }
+
+  /** A page of 0.3.0 cannot say which pending writes it had shown. */
+  function cancelOne(): void {
+    const pending = made.filter((it) => !it.isSettled && it.user.reading !== 'earlier');
+    if (pending.length === 0) return;
+    const hiding = pending.filter(({ hides }) => hides);
+    const it = cancels.pick(hiding.length > 0 && cancels.happens(0.5) ? hiding : pending);
+    it.isSettled = true;
+    void it.cancel().then((isInTime) => (it.isCancelled = isInTime));
+    for (const later of it.hides ? made.slice(made.indexOf(it)) : [])
+      if (later.user === it.user && later.key === it.key) later.mayBeRefused = true;
+    lines.push(`cancel: ${it.text}`);
+    count(it.hides ? 'cancelled hiding' : 'cancelled write');
   }
 
   function setOnline(user: User, isOnline: boolean): void {
@@ -226,6 +256,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
       const name = random.pick(names);
       lines.push(`#${step} ${name}: ${await perform(name, step)}`);
       count(name);
+      if (hasCancels && cancels.happens(0.2)) cancelOne();
       await world.wait(STEP_MS);
       await check();
       noteReturns();
@@ -242,7 +273,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
     await world.wait(STEP_MS);
     await check();
     const stored = await textsFor('an insider');
-    for (const { user, id, text } of made) {
+    for (const { user, id, text } of made.filter(({ isCancelled }) => !isCancelled)) {
       const fate = stored.has(text) ? 'stored' : user.refusals.has(id) ? 'refused' : undefined;
       if (fate === undefined) throw new Error(`${text} is neither stored nor refused`);
       if (text.startsWith('secret')) count(`secret of ${user.reading} ${fate}`);

@@ -17,6 +17,7 @@ import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
+import { renumbered } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -53,11 +54,15 @@ interface Queued extends UnstoredWrite {
   /** Resolves when it may be stored. */
   checked?: Promise<void> | undefined;
   release?: Release | undefined;
+  /** The unstored writes that its `origin` names, by their numbers there. */
+  named?: Map<number, UnstoredWrite> | undefined;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
 
 const BATCH_MAX = 500;
+/** No write reaches this sequence number. */
+const NEVER_STORED = 1e14;
 /** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
 const PREDICTION_MS = 50;
 /** Ends the name under which a front keeps its drafts. */
@@ -100,6 +105,7 @@ export class Publisher {
     const queued = this.#enqueue();
     const show = (encoded: NewWrite): Promise<void> | undefined => {
       queued.write = this.#withAddress(note?.(encoded) ?? encoded);
+      if (note) this.#findNamed(queued);
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
@@ -240,10 +246,39 @@ export class Publisher {
         .rendered(queued.write!)
         .then(() => {
           queued.write = note(queued.write!, queued.sequence);
+          this.#findNamed(queued);
         })
         .then(resolve, resolve);
     });
     timer.clear();
+  }
+
+  #findNamed(queued: Queued): void {
+    const { unstored } = this.#mirror;
+    const named = new Map<number, UnstoredWrite>();
+    if (unstored.all.size > 1)
+      renumbered(queued.write!, (sequence) => {
+        const it = unstored.at(sequence);
+        if (it) named.set(sequence, it);
+        return sequence;
+      });
+    queued.named = named;
+  }
+
+  /** The writes of a transaction as they are stored. `stored` is the sequence number in front of theirs. */
+  #finalWrites(own: readonly Queued[], stored: number): NewWrite[] {
+    const sequences = new Map<UnstoredWrite, number>(own.map((it, at) => [it, stored + 1 + at]));
+    return own.map(({ write, named }) => {
+      const addressed = this.#isAddressDoubted ? this.#withAddress(write!) : write!;
+      if (!named?.size) return addressed;
+      return renumbered(addressed, (sequence, isFirst) => {
+        const it = named.get(sequence);
+        if (it === undefined) return sequence;
+        // The number of a write that has failed goes to a later one.
+        if (it.hasFailed && !isFirst) return NEVER_STORED;
+        return sequences.get(it) ?? (it.assigned || it.sequence);
+      });
+    });
   }
 
   #withAddress(write: NewWrite): NewWrite {
@@ -298,7 +333,11 @@ export class Publisher {
           settled: adoptedElsewhere,
           cancel: adoptedElsewhere,
         });
-      for (const { release } of valid) release?.();
+      for (const queued of valid) {
+        queued.release?.();
+        // A chain of writes that name each other would never be freed.
+        queued.named = undefined;
+      }
       if (stored.length < own.size)
         this.#fail(
           [...own].filter(({ assigned }) => !assigned),
@@ -322,7 +361,7 @@ export class Publisher {
     const appended = await append(
       transaction,
       id ? withStored(head, id, numbers) : head,
-      own.map(({ write }) => (this.#isAddressDoubted ? this.#withAddress(write!) : write!)),
+      this.#finalWrites(own, head.sequence),
       (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
     );
     for (const queued of batch) queued.assigned = 0;
@@ -335,6 +374,7 @@ export class Publisher {
   #fail(writes: readonly Queued[], error: unknown): void {
     const { unstored, lanes } = this.#mirror;
     unstored.remove(writes);
+    for (const it of writes) it.hasFailed = true;
     for (const { number, write, release, reject } of writes) {
       this.#checking.delete(number);
       release?.(true);

@@ -1,14 +1,19 @@
-/** Notes what the user sees as a write is made. The server needs it if a restore undoes that (server/admission/seen-basis.ts). */
+/**
+ * Notes what the user sees as a write is made. The server needs it if a restore undoes that (server/admission/seen-basis.ts), or
+ * if an earlier pending write is not stored (server/admission/premises.ts).
+ */
 import { utf8Decode } from '@odradek/protocol/utf8';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
-import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import { ORIGIN_LENGTH_MAX, SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
+import type { Seen, SeenRow } from '../../wire/seen.ts';
 import type { NewWrite } from '../storage/format.ts';
 import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf } from './messages.ts';
+import { pendingChangesIn } from './pending-changes.ts';
 import type { View } from './view.ts';
 
 /** Adds the `origin`. A call gets a more exact one with its `sequence`, when its prediction has run. */
@@ -16,6 +21,8 @@ export type SeenNote = (write: NewWrite, sequence?: number) => NewWrite;
 
 /** So many earlier writes fit into an `origin` one by one, besides its rows. */
 const EARLIER_MAX = 24;
+/** Sequence numbers can still get longer, and the session adds one. */
+const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
 
 function fieldsOf(row: Content | undefined): unknown[] {
   try {
@@ -27,7 +34,7 @@ function fieldsOf(row: Content | undefined): unknown[] {
 
 /** Undefined unless the tab has shown rows of the lane under a view. */
 export function noteSeen(
-  { mirror, shownOffsets }: Pick<RoomContext, 'mirror' | 'shownOffsets'>,
+  { mirror, shownOffsets, user }: Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>,
   lane: Lane,
 ): SeenNote | undefined {
   const views = [...mirror.lanes.watchersOf(lane)] as View<unknown, unknown>[];
@@ -91,6 +98,17 @@ export function noteSeen(
       isKnown ? read : null,
       state.boundMs ? 1 : 0,
     ];
-    return { ...write, origin: JSON.stringify(seen) };
+    const plain = { ...write, origin: JSON.stringify(seen) };
+    const changes = pendingChangesIn(mirror.lanes, lane);
+    const author = user()?.id ?? null;
+    changes.catchUp(mirror.lanes.snapshot(lane), views, author);
+    for (const id of ids) if (id !== 0) keys.add(id);
+    const premises = changes.premisesOf(write, sequence, keys, views, author);
+    if (premises.length === 0) return plain;
+    const origin = JSON.stringify([...seen, null, premises]);
+    if (origin.length <= LENGTH_MAX) return { ...write, origin };
+    const first = premises.reduce((lowest, [each]) => Math.min(lowest, each), Infinity);
+    const range = [-first, changes.countFrom(first, sequence)];
+    return { ...write, origin: JSON.stringify([...seen, null, [range]]) };
   };
 }

@@ -20,6 +20,7 @@ export interface UnstoredWrite {
   shown?: StoredWrite | undefined;
   /** Set when it is stored. */
   id?: string;
+  hasFailed?: true;
 }
 
 export class UnstoredWrites {

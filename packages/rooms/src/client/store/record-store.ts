@@ -69,6 +69,11 @@ export class RecordStore<V> {
     return this.#overlay.confirmed(id);
   }
 
+  /** With the pending writes in front of a sequence number. */
+  before(id: string, sequence: number): CopiedRecord | undefined {
+    return this.#overlay.get(id, sequence);
+  }
+
   /** Returns a snapshot. Only one call may be under way. */
   advance(writes: Writes): MaybePromise<Table<V>> {
     this.#takeRecords();

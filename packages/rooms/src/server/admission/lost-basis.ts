@@ -21,6 +21,7 @@ import {
 } from './basis.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Place } from './orphans.ts';
+import { whyPremiseFailed, type Relying } from './premises.ts';
 import type { Prover } from './proofs.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
 import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
@@ -50,7 +51,7 @@ const ROW_CHANGED: Refused = {
 };
 
 export interface Based {
-  readonly sender: Prover;
+  readonly sender: Prover & Relying;
   readonly partition: FollowedPartition;
   readonly plan: WritePlan;
   readonly write: SentWrite;
@@ -106,6 +107,9 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
     }
   }
   if ('reason' in verdict) return verdict;
+  const keys = [...touched.rows, ...written].map(({ key }) => key!);
+  const failure = await whyPremiseFailed(sender, partition, write, keys);
+  if (failure !== undefined) return failure;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
   if ('headers' in verdict) return { ...verdict, headers: [...verdict.headers, proof] };
   const last = verdict.records.at(-1)!;

@@ -10,6 +10,7 @@ import {
   type FromPage,
 } from '../../wire/messages.ts';
 import { OFFERED_ROWS_MAX, OFFER_CHARACTERS } from '../../wire/references.ts';
+import { ORIGIN_LENGTH_MAX } from '../../wire/seen.ts';
 
 type Check = (value: unknown) => boolean;
 
@@ -37,7 +38,7 @@ const isObject = (value: unknown): value is Record<string, unknown> =>
 /** Fifteen digits, as in the header of a write. */
 const number = integer(0, 1e15 - 1);
 const name = text(1024);
-const proof = text(2048);
+const proof = text(ORIGIN_LENGTH_MAX);
 const anyText = text(Infinity);
 const position: Check = (value) =>
   isObject(value) && number(value.offset) && Number.isSafeInteger(value.timestampMs);

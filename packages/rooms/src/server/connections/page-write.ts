@@ -18,6 +18,7 @@ import {
   provenanceOfRow,
   splitProvenance,
 } from '../admission/provenance.ts';
+import { whyPremiseFailed } from '../admission/premises.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
@@ -388,19 +389,25 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   #authorizeCall(): Promise<CallVerdict> {
     const authorize = (forbidden?: Refused) => authorizeCall(this, this, this.#runner, forbidden);
     const { backlog } = this.#owner;
-    if (this.scope === 'outside' && this.acceptedMs === undefined && backlog?.has(this))
-      return this.#whyRefusedInBacklog(backlog).then(authorize);
+    const isPendingOutside = this.scope === 'outside' && this.acceptedMs === undefined;
+    if (isPendingOutside && (this.#plan.topicHasViews || backlog?.has(this)))
+      return this.#whyRefusedOutside().then(authorize);
     if (!this.#isJudgedOutside) return authorize();
     const forbidden = this.#whyForbidden();
     return forbidden instanceof Promise ? forbidden.then(authorize) : authorize(forbidden);
   }
 
-  /** For a pending call in a database, of a page that cannot say what its user had seen. */
-  async #whyRefusedInBacklog(backlog: Backlog): Promise<Refused | undefined> {
+  /** For a pending call in a database. */
+  async #whyRefusedOutside(): Promise<Refused | undefined> {
     const forbidden = this.#isJudgedOutside ? await this.#whyForbidden() : undefined;
-    if (forbidden !== undefined || !(await backlog.hasSeenLostChanges(this))) return forbidden;
-    this.isUndone = true;
-    return UNDONE;
+    if (forbidden !== undefined) return forbidden;
+    const { backlog } = this.#owner;
+    // Such a page cannot say what its user had seen.
+    if (backlog?.has(this) && (await backlog.hasSeenLostChanges(this))) {
+      this.isUndone = true;
+      return UNDONE;
+    }
+    return whyPremiseFailed(this, this.#partition, this, undefined);
   }
 
   /** An earlier attempt may have committed before the user lost the room. So only the database can make a refusal true. */

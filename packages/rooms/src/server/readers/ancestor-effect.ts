@@ -39,7 +39,7 @@ export class AncestorEffect {
     if (visibility !== 'shown') return visibility !== 'hidden';
     const { before, after, level } = this.#change;
     const link = this.#ancestry[level - 1]!.link!;
-    if (!link.hasRule) return false;
+    if (link.rule === undefined) return false;
     const { described } = this.#ancestry[level]!;
     this.#differsForRule ??= differsForRule(link, before!, after!, (row) =>
       valueForView(described, row),

@@ -51,6 +51,22 @@ export class Writes {
     return write[2] ? 'refused' : { offset: write[1] };
   }
 
+  /** How many of the first `countMax` writes from `first` on, and in front of `before`, are not refused. */
+  countStored(
+    room: string,
+    writer: string,
+    first: number,
+    before: number,
+    countMax: number,
+  ): number {
+    const writes = this.#lists.read(
+      this.#nameOf(room, writer),
+      { after: first - 1, before },
+      countMax,
+    );
+    return writes.filter(([, , isRefused]) => !isRefused).length;
+  }
+
   /** The highest sequence, or -1. */
   last(room: string, writer: string): number {
     return this.#lists.read(this.#nameOf(room, writer), EVERYTHING, 1, true)[0]?.[0] ?? -1;

@@ -83,9 +83,7 @@ function hasMostKeys(
   parent: AnyTopic,
   values: readonly string[],
 ): boolean {
-  const keys = values.flatMap(
-    (key) => parentKeyOf({ parent, field: 'key', hasRule: false }, { key }) ?? [],
-  );
+  const keys = values.flatMap((key) => parentKeyOf({ parent, field: 'key' }, { key }) ?? []);
   return 2 * keys.filter((key) => rows.get(room, key, true) !== undefined).length > values.length;
 }
 

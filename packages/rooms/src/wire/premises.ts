@@ -1,0 +1,28 @@
+/**
+ * A *premise* of a write is a pending write of the same browser that has changed one of its rows, or a row to which these
+ * refer. If the earlier write makes a row private and is not stored, the later one must not put a secret into that row.
+ */
+import { hashOfText } from '../records/digest.ts';
+
+/** The fields of one row that one pending write has changed last. Without any field, it stands for all of them. */
+export type RowPremise = readonly [
+  sequence: number,
+  keyHash: number,
+  tableHash: number,
+  /** Of the table's schema, in which the fields have these names. */
+  version: number,
+  ...fieldHashes: number[],
+];
+
+/** Takes the place of premises that are too many: all writes to the room and topic from `-first` on, which are `count`. */
+export type RangePremise = readonly [first: number, count: number];
+
+export type Premise = RowPremise | RangePremise;
+
+/** Stands for a row's author among its fields. */
+export const AUTHOR_FIELD = '\0author';
+
+export const isRange = (premise: Premise): premise is RangePremise => premise[0] < 0;
+
+/** A collision only refuses a write needlessly, so short hashes do. */
+export const hashOfName = (name: string): number => hashOfText(name) % 1_000_000;

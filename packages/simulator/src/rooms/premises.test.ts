@@ -1,0 +1,315 @@
+/** Tests writes that follow a pending write which would have hidden their row, but is refused or cancelled. */
+import { defineApp } from '@odradek/rooms/app';
+import type { Mutation } from '@odradek/rooms';
+import type { GuardedOutsideCall } from '@odradek/rooms/bridges';
+import type { RefusedWrite, Room, RoomWrite } from '@odradek/rooms/client';
+import { childOf, mutation, query, refuse, table, topic } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { z } from 'zod';
+import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+
+interface Row {
+  isPrivate?: boolean;
+  isBad?: boolean;
+  [field: string]: string | number | boolean | undefined;
+}
+
+const SECRET = 'secret';
+const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
+const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+const replies = table<Row>(tasks, 'replies', { indexes: { byNote: ['of'] } });
+const options = { topic: tasks, args: z.string() };
+const rename = mutation('rename', { ...options, run: (tx, title) => tx.update('a', { title }) });
+const annotate = mutation('annotate', {
+  ...options,
+  run: (tx, title) => tx.table(notes).set('new', { of: 'a', title }),
+});
+const touchAll = mutation('touchAll', {
+  ...options,
+  async run(tx, title) {
+    for (let n = 0; n < 100; n++) await tx.update(`wide${n}`, { title });
+  },
+});
+const idle = mutation('idle', { ...options, run() {} });
+const hide = mutation('hide', {
+  ...options,
+  run: (tx) =>
+    tx.isServer ? refuse('only an admin may do that') : tx.update('a', { isPrivate: true }),
+});
+
+const isVisible = (id: string, value: Row): boolean => !value.isPrivate || id !== 'cat';
+
+/** Bob is offline, and his page shows the rows. The servers refuse a row with `isBad`, and each call of `hide`. */
+async function start({ isOpaque = false, show = showTables } = {}) {
+  const outsideRuns: unknown[] = [];
+  const outside: Mutation = {
+    ...mutation('outside', { ...options, run: (tx, title) => tx.update('a', { title }) }),
+    async runOutside({ guarded, args }: GuardedOutsideCall<unknown>) {
+      const verdict = await guarded!(async () => ({ count: outsideRuns.push(args) }));
+      return 'reason' in verdict ? verdict : { relayed: { result: '1' } };
+    },
+  };
+  const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
+  const app = defineApp({
+    topics: { tasks, notes, replies },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      'team/:id': {
+        read: () => true,
+        write: { tasks: isGood, notes: isGood, replies: isGood },
+        mutations: [rename, annotate, touchAll, idle, hide, outside],
+        view: {
+          tasks: isOpaque
+            ? ({ id }, { value }) => isVisible(id, value)
+            : ({ id }, { value }) => !value.isPrivate || id !== 'cat',
+          notes: childOf(tasks, 'of'),
+          replies: childOf(notes, 'of'),
+        },
+      },
+    },
+  });
+  const { world, run, server } = await startAttachments(app);
+  const onServer = server().room(ROOM);
+  await run(onServer.publish(tasks, { key: 'a', value: { title: 'public' } }));
+  await run(onServer.publish(tasks, { key: 'hidden', value: { isPrivate: true } }));
+  await run(onServer.publish(notes, { key: 'old', value: { of: 'a' } }));
+  const page = new ClientPage(world, 'bob');
+  const front = page.front();
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  await page.lead();
+  const room = front.room(ROOM);
+  const stores = show(room);
+  await world.wait(5000);
+  page.setOffline(true);
+  await world.wait(100);
+  return {
+    ...{ world, run, onServer, page, front, room, stores, refused, outside, outsideRuns },
+    /** Resolves with the names of the refusals. */
+    async comeBack(): Promise<string[]> {
+      page.setOffline(false);
+      await run(front.flush());
+      await world.wait(100);
+      return refused.map(({ errorName }) => errorName);
+    },
+    async shownTo(id: string): Promise<string> {
+      const all = [tasks, notes, replies].map((it) => onServer.read(it, { user: { id } }));
+      return JSON.stringify((await run(Promise.all(all))).flat().map(({ value }) => value));
+    },
+  };
+}
+
+function showTables(room: Room): readonly { stop(): void }[] {
+  return [tasks, notes, replies].map((it) => watched(room.rows(it)));
+}
+
+const showQueries = (room: Room): readonly { stop(): void }[] =>
+  [tasks, notes, replies].map((it) => watched(query(room, it, { limit: 100 })));
+
+type Writing = (room: Room) => Promise<RoomWrite>;
+
+const update: Writing = (room) => room.update(tasks, 'a', { title: SECRET });
+const child: Writing = (room) =>
+  room.publish(notes, { key: 'new', value: { of: 'a', title: SECRET } });
+const badHiding: Writing = (room) => room.update(tasks, 'a', { isPrivate: true, isBad: true });
+
+const SECRETS: [string, Writing][] = [
+  ['an update', update],
+  ['a child', child],
+  [
+    'a grandchild',
+    (room) => room.publish(replies, { key: 'r', value: { of: 'old', title: SECRET } }),
+  ],
+  ['a call that changes the row', (room) => room.mutate(rename, SECRET)],
+  ['a call that adds a child', (room) => room.mutate(annotate, SECRET)],
+];
+
+const HIDINGS: [string, Writing][] = [
+  ['an update', (room) => room.update(tasks, 'a', { isPrivate: true })],
+  ['a whole row', (room) => room.publish(tasks, { key: 'a', value: { isPrivate: true } })],
+  ['a call', (room) => room.mutate(hide, '')],
+];
+
+describe.each([
+  ['tables', showTables],
+  ['queries', showQueries],
+])('in a page with %s', (_, show) => {
+  describe.each(HIDINGS)('after %s that hides a row is cancelled', (_, hiding) => {
+    it.each(SECRETS)('%s is refused', async (_, write) => {
+      const { run, room, comeBack, shownTo } = await start({ show });
+      const first = await run(hiding(room));
+      await run(write(room));
+      expect(await run(first.cancel())).toBe(true);
+      expect(await comeBack()).toEqual(['Superseded']);
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    });
+  });
+
+  it.each(SECRETS)('%s is stored if the write that hides its row is', async (_, write) => {
+    const { run, room, comeBack, shownTo } = await start({ show });
+    await run(room.update(tasks, 'a', { isPrivate: true }));
+    await run(write(room));
+    expect(await comeBack()).toEqual([]);
+    expect(await shownTo('bob')).toContain(SECRET);
+    expect(await shownTo('cat')).toBe('[]');
+  });
+
+  it.each(SECRETS)('%s is stored behind a refused change that no view reads', async (_, write) => {
+    const { run, room, comeBack, shownTo } = await start({ show });
+    await run(room.update(tasks, 'a', { isBad: true }));
+    await run(write(room));
+    expect(await comeBack()).toEqual(['NotAllowed']);
+    expect(await shownTo('cat')).toContain(SECRET);
+  });
+});
+
+describe('a write behind a refused one that hides its row', () => {
+  it.each(SECRETS)('is refused if both are made in one tick, online: %s', async (_, write) => {
+    const { world, run, room, page, comeBack, shownTo } = await start();
+    page.setOffline(false);
+    await world.wait(5000);
+    await run(Promise.all([badHiding(room), write(room)]));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it('is refused if the first is a call, and resend() stores it', async () => {
+    const { run, room, comeBack, shownTo, refused } = await start();
+    await run(room.mutate(hide, ''));
+    await run(update(room));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+    await run(refused[1]!.resend().then((write) => write.settled()));
+    expect(await shownTo('cat')).toContain(SECRET);
+  });
+
+  it('is refused if the first moves a child to a private parent', async () => {
+    const { run, room, comeBack, shownTo } = await start();
+    await run(room.update(notes, 'old', { of: 'hidden', isBad: true }));
+    await run(room.update(notes, 'old', { title: SECRET }));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it('is refused with 1,000 writes of the row in between', async () => {
+    const { run, room, comeBack, shownTo } = await start();
+    await run(room.update(tasks, 'a', { count: 0 }));
+    const first = await run(room.update(tasks, 'a', { isPrivate: true }));
+    const titles = Array.from({ length: 1000 }, (_, n) => `${SECRET} ${n}`);
+    await run(Promise.all(titles.map((title) => room.update(tasks, 'a', { title }))));
+    await run(first.cancel());
+    expect(await comeBack()).toEqual(titles.map(() => 'Superseded'));
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it.each(HIDINGS)('is refused if the page no longer shows the row: %s', async (_, hiding) => {
+    const { world, run, room, stores, comeBack, shownTo } = await start();
+    const first = await run(hiding(room));
+    for (const { stop } of stores) stop();
+    await world.wait(70_000);
+    await run(child(room));
+    await run(first.cancel());
+    expect(await comeBack()).toEqual(['Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it.each(HIDINGS)('is refused if another tab has made the first: %s', async (_, hiding) => {
+    const { world, run, room, page, comeBack, shownTo } = await start();
+    const first = await run(hiding(page.front().room(ROOM)));
+    await world.wait(100);
+    await run(child(room));
+    await run(first.cancel());
+    expect(await comeBack()).toEqual(['Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it.each([
+    [true, ['NotAllowed', 'Superseded']],
+    [false, []],
+  ])('finds the first although another tab takes its number: %s', async (isBad, refusals) => {
+    const { run, room, page, comeBack } = await start();
+    const other = page.front().room(isBad ? ROOM : 'team/other');
+    await run(other.publish(tasks, { key: 'ready', value: {} }));
+    await run(
+      Promise.all([
+        other.publish(tasks, { key: 'b', value: {} }),
+        room.update(tasks, 'a', { isPrivate: true, isBad }),
+        update(room),
+      ]),
+    );
+    expect(await comeBack()).toEqual(refusals);
+  });
+
+  it.each([
+    [true, ['NotAllowed', 'Superseded'], []],
+    [false, [], [SECRET]],
+  ])('runs in a database only if the first is stored: %s', async (isBad, refusals, runs) => {
+    const { run, room, comeBack, outside, outsideRuns } = await start();
+    await run(room.update(tasks, 'a', { isPrivate: true, isBad }));
+    await run(room.mutate(outside, SECRET));
+    expect([await comeBack(), outsideRuns]).toEqual([refusals, runs]);
+  });
+
+  it('is stored if it hides the row itself, or belongs to another row', async () => {
+    const { run, room, comeBack, shownTo } = await start();
+    await run(badHiding(room));
+    await run(room.publish(notes, { key: 'other', value: { of: 'hidden', near: 'a' } }));
+    await run(room.update(tasks, 'a', { isPrivate: true, title: SECRET }));
+    await run(child(room));
+    expect(await comeBack()).toEqual(['NotAllowed']);
+    expect(await shownTo('cat')).toBe('[]');
+  });
+
+  it('is stored if it is made after the refusal', async () => {
+    const { run, room, comeBack } = await start();
+    await run(badHiding(room));
+    await comeBack();
+    await run(update(room));
+    expect(await comeBack()).toEqual(['NotAllowed']);
+  });
+});
+
+describe('under a view that passes its row on', () => {
+  it('each refused change counts', async () => {
+    const { run, room, comeBack } = await start({ isOpaque: true });
+    await run(room.update(tasks, 'a', { isBad: true }));
+    await run(update(room));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+  });
+
+  it('a write that corrects the refused one is stored', async () => {
+    const { run, room, comeBack } = await start({ isOpaque: true });
+    await run(room.update(tasks, 'a', { isBad: true }));
+    await run(room.update(tasks, 'a', { isBad: false }));
+    await run(update(room));
+    expect(await comeBack()).toEqual(['NotAllowed']);
+  });
+});
+
+it.each([
+  [true, ['NotAllowed', 'Superseded']],
+  [false, []],
+])('a call checks more earlier writes than it can name: %s', async (isBad, refusals) => {
+  const { run, room, comeBack } = await start();
+  const keys = Array.from({ length: 100 }, (_, n) => `wide${n}`);
+  await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
+  await run(room.update(tasks, 'wide99', { isPrivate: true, isBad }));
+  await run(room.mutate(idle, ''));
+  await run(room.publish(tasks, { key: 'never there', value: null }));
+  await run(room.update(tasks, 'a', {}));
+  await run(room.mutate(touchAll, SECRET));
+  expect(await comeBack()).toEqual(refusals);
+});
+
+it.each([
+  [true, ['NotAllowed', 'Superseded']],
+  [false, []],
+])('so does a write, while the earlier ones are on their way: %s', async (isBad, refusals) => {
+  const { run, room, comeBack } = await start();
+  const fields = Object.fromEntries(Array.from({ length: 400 }, (_, n) => [`field${n}`, n]));
+  await run(room.update(tasks, 'a', { ...fields, isPrivate: true, isBad }));
+  for (const key of ['b', 'c', 'd']) await run(room.publish(tasks, { key, value: {} }));
+  await run(update(room));
+  expect(await comeBack()).toEqual(refusals);
+});
