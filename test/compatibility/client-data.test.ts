@@ -167,6 +167,31 @@ it.each([
   expect((await shop.get(staff, 'ann'))?.value).toEqual({ name: 'Annie', salary: 5 });
 });
 
+it.each([
+  ['stored', [], 6],
+  ['refused', ['NotAllowed', 'Superseded'], 5],
+])('a write finds out that its premise is %s', async (fate, errorNames, salary) => {
+  const { staff } = staffOf(product);
+  const app = product.defineApp({
+    topics: { staff },
+    authenticate: () => ({ id: 'ada' }),
+    rooms: {
+      shop: {
+        read: () => true,
+        write: { staff: (_, { value }) => fate === 'stored' || value?.name !== 'Anna' },
+        view: { staff: (_, { value }) => value.name !== '' },
+      },
+    },
+  });
+  const { data, connect, shop } = await start('premises-1cbdff67', app);
+  const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
+  const refused: string[] = [];
+  front.onRefused(({ errorName }) => refused.push(errorName));
+  await front.flush();
+  await expect.poll(() => refused).toEqual(errorNames);
+  expect((await shop.get(staff, 'ann'))?.value.salary).toBe(salary);
+});
+
 // The maker `made-at` has written both.
 it.each(['made-at-232611c3', 'held-writes-265795f5'])(
   'a write of %s knows the address at which it was made',

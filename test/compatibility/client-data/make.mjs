@@ -46,7 +46,7 @@ async function startClient({ product, url }, query = '') {
 }
 
 /** Leaves pending updates of one row under a view. */
-async function renameOffline(stage, names) {
+async function renameOffline(stage, names, lastFields) {
   const { staff } = stage.product.staffOf(stage.product.rooms);
   await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
   const { front, session, dumps, room } = await startClient(stage);
@@ -58,6 +58,7 @@ async function renameOffline(stage, names) {
     await room.update(staff, 'ann', { name });
     await until(() => rows.get('ann').value.name === name);
   }
+  if (lastFields) await room.update(staff, 'ann', lastFields);
   await front.close();
   return { tables: dumps.at(-1) };
 }
@@ -274,6 +275,9 @@ const FILLERS = {
   /** More pending updates than a write names one by one. */
   'relied-writes': (stage) => renameOffline(stage, [...'ABCDEFGHI', 'Annie']),
 
+  /** A pending update that rests on the change of another field. */
+  premises: (stage) => renameOffline(stage, ['Anna'], { salary: 6 }),
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -318,6 +322,7 @@ async function make(kind, writeProgram) {
     answers: product.shelfOf,
     'earlier-writes': product.staffOf,
     'relied-writes': product.staffOf,
+    premises: product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
     'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),
