@@ -1,22 +1,48 @@
 /** An `origin` names earlier writes by their sequence numbers, which can still change until they are stored (unstored-writes.ts). */
 import type { Seen } from '../../wire/seen.ts';
 import type { NewWrite } from '../storage/format.ts';
+import type { UnstoredWrite, UnstoredWrites } from './unstored-writes.ts';
 
-/** Replaces each sequence number that the write's `origin` names. `isFirst` is true for one that stands for all writes from it on. */
-export function renumbered(
-  write: NewWrite,
-  numberOf: (sequence: number, isFirst: boolean) => number,
-): NewWrite {
-  const { origin } = write;
-  if (typeof origin !== 'string' || !origin.includes('[[')) return write;
-  const seen = JSON.parse(origin) as Seen;
-  const replace = (list: readonly number[], at: number): void => {
-    const sequence = list[at]!;
-    if (sequence !== 0)
-      (list as number[])[at] = Math.sign(sequence) * numberOf(Math.abs(sequence), sequence < 0);
-  };
+/** The unstored writes that an `origin` names, by their numbers there. */
+export type NamedWrites = ReadonlyMap<number, UnstoredWrite>;
+
+/** No write reaches this sequence number. */
+const NEVER_STORED = 1e14;
+
+/** The lists of an origin, each with the positions of its sequence numbers. A negative one stands for all writes from it on. */
+function* numbersIn(seen: Seen): Generator<[list: readonly number[], at: number]> {
   for (const row of [...seen[2], ...(seen[3] ?? [])])
-    for (let at = 3; at < row.length; at++) replace(row, at);
-  for (const premise of seen[6] ?? []) replace(premise, 0);
+    for (let at = 3; at < row.length; at++) yield [row, at];
+  for (const premise of seen[6] ?? []) yield [premise, 0];
+}
+
+/** Takes a write that a `SeenNote` has just returned. */
+export function findNamed({ origin }: NewWrite, unstored: UnstoredWrites): NamedWrites | undefined {
+  if (unstored.all.size < 2) return undefined;
+  const named = new Map<number, UnstoredWrite>();
+  for (const [list, at] of numbersIn(JSON.parse(origin as string) as Seen)) {
+    const sequence = Math.abs(list[at]!);
+    const it = unstored.at(sequence);
+    if (it) named.set(sequence, it);
+  }
+  return named;
+}
+
+/** `batch` has the sequence numbers of the writes that are stored together with this one. */
+export function withFinalNumbers(
+  write: NewWrite,
+  named: NamedWrites | undefined,
+  batch: ReadonlyMap<UnstoredWrite, number>,
+): NewWrite {
+  if (!named?.size) return write;
+  const seen = JSON.parse(write.origin as string) as Seen;
+  for (const [list, at] of numbersIn(seen)) {
+    const sign = Math.sign(list[at]!);
+    const it = named.get(sign * list[at]!);
+    if (it === undefined) continue;
+    const sequence = batch.get(it) ?? (it.assigned || it.sequence);
+    // The number of a write that has failed goes to a later one.
+    (list as number[])[at] = it.hasFailed && sign > 0 ? NEVER_STORED : sign * sequence;
+  }
   return { ...write, origin: JSON.stringify(seen) };
 }

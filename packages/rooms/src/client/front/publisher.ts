@@ -17,7 +17,7 @@ import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
-import { renumbered } from './named-writes.ts';
+import { findNamed, withFinalNumbers, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -54,15 +54,12 @@ interface Queued extends UnstoredWrite {
   /** Resolves when it may be stored. */
   checked?: Promise<void> | undefined;
   release?: Release | undefined;
-  /** The unstored writes that its `origin` names, by their numbers there. */
-  named?: Map<number, UnstoredWrite> | undefined;
+  named?: NamedWrites | undefined;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
 
 const BATCH_MAX = 500;
-/** No write reaches this sequence number. */
-const NEVER_STORED = 1e14;
 /** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
 const PREDICTION_MS = 50;
 /** Ends the name under which a front keeps its drafts. */
@@ -105,7 +102,7 @@ export class Publisher {
     const queued = this.#enqueue();
     const show = (encoded: NewWrite): Promise<void> | undefined => {
       queued.write = this.#withAddress(note?.(encoded) ?? encoded);
-      if (note) this.#findNamed(queued);
+      if (note) queued.named = findNamed(queued.write, unstored);
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
@@ -246,39 +243,11 @@ export class Publisher {
         .rendered(queued.write!)
         .then(() => {
           queued.write = note(queued.write!, queued.sequence);
-          this.#findNamed(queued);
+          queued.named = findNamed(queued.write, this.#mirror.unstored);
         })
         .then(resolve, resolve);
     });
     timer.clear();
-  }
-
-  #findNamed(queued: Queued): void {
-    const { unstored } = this.#mirror;
-    const named = new Map<number, UnstoredWrite>();
-    if (unstored.all.size > 1)
-      renumbered(queued.write!, (sequence) => {
-        const it = unstored.at(sequence);
-        if (it) named.set(sequence, it);
-        return sequence;
-      });
-    queued.named = named;
-  }
-
-  /** The writes of a transaction as they are stored. `stored` is the sequence number in front of theirs. */
-  #finalWrites(own: readonly Queued[], stored: number): NewWrite[] {
-    const sequences = new Map<UnstoredWrite, number>(own.map((it, at) => [it, stored + 1 + at]));
-    return own.map(({ write, named }) => {
-      const addressed = this.#isAddressDoubted ? this.#withAddress(write!) : write!;
-      if (!named?.size) return addressed;
-      return renumbered(addressed, (sequence, isFirst) => {
-        const it = named.get(sequence);
-        if (it === undefined) return sequence;
-        // The number of a write that has failed goes to a later one.
-        if (it.hasFailed && !isFirst) return NEVER_STORED;
-        return sequences.get(it) ?? (it.assigned || it.sequence);
-      });
-    });
   }
 
   #withAddress(write: NewWrite): NewWrite {
@@ -358,10 +327,12 @@ export class Publisher {
     const id = this.#id;
     const own = batch.filter(({ number }) => !id || !isStored(head, id, number));
     const numbers = batch.map(({ number }) => number);
+    const sequences = new Map(own.map((it, at) => [it, head.sequence + 1 + at]));
+    const writes = own.map(({ write, named }) => withFinalNumbers(write!, named, sequences));
     const appended = await append(
       transaction,
       id ? withStored(head, id, numbers) : head,
-      this.#finalWrites(own, head.sequence),
+      this.#isAddressDoubted ? writes.map((write) => this.#withAddress(write)) : writes,
       (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
     );
     for (const queued of batch) queued.assigned = 0;
