@@ -1,9 +1,11 @@
-/** Tests that open pages lose the rights which a restore of the database takes back. */
+/** Tests that pages get nothing by a right which the rooms still show only because they await a reconciliation. */
 import { execFile } from 'node:child_process';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { postgres } from '@odradek/postgres';
+import { postgres, type Bridge, type BridgeOptions } from '@odradek/postgres';
 import { defineApp, topic } from '@odradek/rooms';
+import type { BridgePort } from '@odradek/rooms/bridges';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -18,7 +20,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
 
 const cards = topic<string, string>('cards', { keep: 'latest' });
-const bans = topic<string, string>('bans', { keep: 'latest' });
+const SECRET = "update cards set text = 'secret'";
 
 let server: PostgresServer;
 let count = 0;
@@ -28,58 +30,279 @@ afterAll(() => server[Symbol.asyncDispose]());
 const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
 
-it.each([
-  ['a table that is not synced', 'runs'],
-  ['a table that is not synced', 'is stopped'],
-  ['a synced row that comes back', 'runs'],
-])('takes back a right that depends on %s, while the bridge %s', async (cause, bridgeState) => {
+interface Setting {
+  /** A table of members grants the right, and one of bans takes it. */
+  readonly kind?: 'bans' | 'members';
+  /** A bridge reconciles the topics in the order of their names. */
+  readonly name?: string;
+  readonly isSynced?: boolean;
+  readonly isDeclaredFirst?: boolean;
+}
+
+/** Ann has no right at first. */
+async function start({
+  kind = 'bans',
+  name = 'rights',
+  isSynced = true,
+  isDeclaredFirst = false,
+}: Setting = {}) {
+  const folder = await temporaryFolder();
+  onTestFinished(async () => folder[Symbol.asyncDispose]());
+  const at = (file: string): string => join(folder.path, file);
   const admin = poolOf(server.urlOf());
   await admin.query(`create database club${++count}`);
   await admin.end();
   const url = server.urlOf(`club${count}`);
   const pool = poolOf(url);
   onTestFinished(() => pool.end());
-  await pool.query(`create table bans (id text primary key); insert into bans values ('ann');
+  await pool.query(`create table rights (id text primary key);
+    insert into rights values ('${kind === 'bans' ? 'ann' : 'bob'}');
     create table cards (id text primary key, text text); insert into cards values ('a', 'open')`);
   const db = postgres(pool);
-  const isSynced = cause.includes('row');
+  const rights = topic<string, string>(name, { keep: 'latest' });
+  const syncRights = (value = 'to_jsonb(id)') =>
+    db.syncTable('rights', { topic: rights, room: "'rights'", value });
   await db.syncTable('cards', { topic: cards, room: "'team'", value: 'to_jsonb(text)' });
-  if (isSynced) await db.syncTable('bans', { topic: bans, room: "'bans'", value: 'to_jsonb(id)' });
-  const read = async ({ id }: { id: string }): Promise<boolean> =>
-    isSynced
-      ? (await broker.room('bans').get(bans, id)) === undefined
-      : (await pool.query('select from bans where id = $1', [id])).rowCount === 0;
+  if (isSynced) await syncRights();
+  let readsRooms = isSynced;
+  async function read({ id }: { id: string }): Promise<boolean> {
+    const isListed = readsRooms
+      ? (await broker.room('rights').get(rights, id)) !== undefined
+      : (await pool.query('select from rights where id = $1', [id])).rowCount === 1;
+    return isListed === (kind === 'members');
+  }
   const app = defineApp({
-    topics: [cards, bans],
+    topics: isDeclaredFirst ? [rights, cards] : [cards, rights],
     authenticate: () => undefined,
     rooms: { team: { read } },
+    limits: { ruleTimeoutMs: 500 },
   });
-  const broker = await startBroker({ app, port: 0, logger: quietLogger('rights') });
+  const serve = (dataDir: string) =>
+    startBroker({ app, port: 0, dataDir: at(dataDir), logger: quietLogger('rights') });
+  let broker = await serve('log');
   onTestFinished(() => broker.stop());
-  let bridge = db.bridge(broker);
-  onTestFinished(() => bridge.stop());
-  await bridge.caughtUp();
 
-  await using folder = await temporaryFolder();
-  const dump = join(folder.path, 'dump');
-  await run('pg_dump', '-Fc', '-f', dump, url);
-  await pool.query('delete from bans');
-  await bridge.caughtUp();
-  const watch = async (id: string) => {
+  /** While it is set, no reconciliation can write to the topic of the rights. */
+  let isBlocked = false;
+  let bridge: Bridge;
+  function startBridge(options?: BridgeOptions): Bridge {
+    const port = broker.bridgePort();
+    const logOf: BridgePort['logOf'] = (source) => {
+      const log = port.logOf(source);
+      const write: typeof log.write = (room, to, changes) =>
+        isBlocked && to === name && changes[0]!.transaction === '0'
+          ? Promise.reject(new Error('the log is away'))
+          : log.write(room, to, changes);
+      return { ...log, write };
+    };
+    return (bridge = db.bridge({ bridgePort: () => ({ ...port, logOf }) }, options));
+  }
+  await startBridge().caughtUp();
+  onTestFinished(() => bridge.stop());
+
+  async function watch(id: string) {
     const rows = (await broker.connectAs({ id })).room('team').rows(cards);
     const seen = new Set<unknown>();
     rows.subscribe(() => seen.add(rows.get('a')?.value));
-    await until(() => seen.has('open'));
     return { seen, isDenied: () => rows.getSnapshot().error !== undefined };
+  }
+  type Page = Awaited<ReturnType<typeof watch>>;
+  /** Resolves with 'granted', or with the name of the error. */
+  const rightOf = (id: string): Promise<string> =>
+    broker
+      .room('team')
+      .preload(cards, { user: { id } })
+      .then(
+        () => 'granted',
+        (error: { errorName: string }) => error.errorName,
+      );
+  const untilSecretIsInLog = (): Promise<void> =>
+    until(async () => (await broker.room('team').get(cards, 'a'))?.value === 'secret');
+  return {
+    ...{ pool, at, rights, syncRights, startBridge, watch, rightOf, untilSecretIsInLog },
+    bridge: () => bridge,
+    block: (): void => void (isBlocked = true),
+    readRooms: (): void => void (readsRooms = true),
+    dump: () => run('pg_dump', '-Fc', '-f', at('dump'), url),
+    restore: () => run('pg_restore', '--clean', '-d', url, at('dump')),
+    async grantAnn(): Promise<void> {
+      await pool.query(
+        kind === 'bans' ? 'delete from rights' : "insert into rights values ('ann')",
+      );
+      await bridge.caughtUp();
+    },
+    async openPages(): Promise<[Page, Page]> {
+      const pages: [Page, Page] = [await watch('ann'), await watch('bob')];
+      await until(() => pages.every(({ seen }) => seen.has('open')));
+      return pages;
+    },
+    /** Stops the bridge and the server, runs `between`, and starts the server with this folder. */
+    async restart(dataDir: string, between = (): void => {}): Promise<void> {
+      await bridge.stop();
+      await broker.stop();
+      between();
+      broker = await serve(dataDir);
+    },
+    /** Lets the reconciliation of the rights go on only when the log has the secret. */
+    async expectOnlyBobToKnow([ann, bob]: [Page, Page]): Promise<void> {
+      await untilSecretIsInLog();
+      expect(await rightOf('ann')).not.toBe('granted');
+      isBlocked = false;
+      await until(() => bob.seen.has('secret'));
+      await until(() => ann.isDenied() || ann.seen.has('secret'));
+      expect([ann.seen.has('secret'), bob.isDenied()]).toEqual([false, false]);
+    },
   };
-  const [ann, bob] = [await watch('ann'), await watch('bob')];
+}
 
-  if (bridgeState === 'is stopped') await bridge.stop();
-  await run('pg_restore', '--clean', '-d', url, dump);
-  if (bridgeState === 'is stopped') bridge = db.bridge(broker);
-  if (isSynced) await bridge.caughtUp();
-  await pool.query("update cards set text = 'secret'");
-  await until(() => bob.seen.has('secret'));
-  await until(() => ann.isDenied() || ann.seen.has('secret'));
-  expect([ann.seen.has('secret'), bob.isDenied()]).toEqual([false, false]);
+it.each<Setting & { bridgeState: string }>([
+  { isSynced: false, bridgeState: 'runs' },
+  { isSynced: false, bridgeState: 'is stopped' },
+  { kind: 'bans', bridgeState: 'runs' },
+  { kind: 'members', bridgeState: 'runs', name: 'access', isDeclaredFirst: true },
+  { kind: 'bans', bridgeState: 'is stopped', name: 'access', isDeclaredFirst: true },
+  { kind: 'members', bridgeState: 'is stopped' },
+  { kind: 'bans', bridgeState: 'is replaced halfway' },
+])('takes back a right with a restore of Postgres: %j', async ({ bridgeState, ...setting }) => {
+  const club = await start(setting);
+  await club.dump();
+  await club.grantAnn();
+  const pages = await club.openPages();
+  club.block();
+  if (bridgeState === 'is stopped') await club.bridge().stop();
+  await club.restore();
+  if (bridgeState === 'is replaced halfway') {
+    await club.pool.query("update cards set text = 'later'");
+    await until(async () => (await club.pool.query('table odradek.notes')).rowCount === 0);
+    await club.bridge().stop();
+  }
+  await club.pool.query(SECRET);
+  if (bridgeState !== 'runs') club.startBridge();
+  await club.expectOnlyBobToKnow(pages);
 });
+
+it('keeps pages waiting after a restore of Postgres, although the server restarts', async () => {
+  const club = await start();
+  await club.dump();
+  await club.grantAnn();
+  club.block();
+  await club.restore();
+  await club.pool.query(SECRET);
+  await club.untilSecretIsInLog();
+  await club.restart('log');
+  const pages = [await club.watch('ann'), await club.watch('bob')] as const;
+  expect(await club.rightOf('ann')).toBe('RuleFailed');
+  club.startBridge();
+  await club.expectOnlyBobToKnow([...pages]);
+});
+
+it.each(['restored', 'lost'])('gives a banned user nothing new if the log was %s', async (fate) => {
+  const club = await start();
+  await club.grantAnn();
+  await club.restart('log', () => cpSync(club.at('log'), club.at('restored'), { recursive: true }));
+  await club.pool.query("insert into rights values ('ann'); select odradek.recheck('ann')");
+  await club.startBridge().caughtUp();
+  await club.restart(fate);
+  const pages = [await club.watch('ann'), await club.watch('bob')] as const;
+  await club.pool.query(SECRET);
+  club.block();
+  club.startBridge();
+  await club.expectOnlyBobToKnow([...pages]);
+});
+
+it('gives a banned user nothing new in a log that has been retired', async () => {
+  const club = await start();
+  await club.grantAnn();
+  const pages = await club.openPages();
+  await club.bridge().stop();
+  await club.pool.query("update odradek.cursors set keeps = 'nothing'");
+  await club.pool.query("insert into rights values ('ann')");
+  await club.pool.query('select odradek.collect(false)');
+  await club.pool.query(SECRET);
+  club.block();
+  club.startBridge();
+  await club.expectOnlyBobToKnow(pages);
+});
+
+it('asks no rule during the first copy of a topic that `rulesRead` names', async () => {
+  const club = await start({ isSynced: false });
+  await club.bridge().stop();
+  await club.syncRights();
+  club.readRooms();
+  const pages = [await club.watch('ann'), await club.watch('bob')] as const;
+  await club.pool.query(SECRET);
+  club.block();
+  club.startBridge({ rulesRead: [club.rights] });
+  await club.expectOnlyBobToKnow([...pages]);
+});
+
+const BAN = "insert into rights values ('ann'); select odradek.recheck('ann')";
+/** What the collector does with a change that takes too long. */
+const DROP_NOTE = `delete from odradek.notes where tag <> 0;
+  select odradek.request_reconciliation('rights', 'a change of rights takes too long')`;
+
+it.each(['was too large', 'waits for new options', 'meets the limit of notes'])(
+  'holds only the user of a recheck whose change %s',
+  async (cause) => {
+    const club = await start();
+    await club.grantAnn();
+    const pages = await club.openPages();
+    await club.bridge().stop();
+    if (cause === 'was too large') await club.pool.query(`${BAN}; ${DROP_NOTE}`);
+    else if (cause === 'waits for new options') {
+      await club.pool.query(BAN);
+      await club.pool.query('select odradek.collect(false)');
+      await club.syncRights('to_jsonb(upper(id))');
+    } else {
+      await club.pool.query(`${BAN}; delete from odradek.notes where tag <> 0;
+        update odradek.collector set note_limit = 0`);
+    }
+    await club.pool.query(SECRET);
+    club.block();
+    club.startBridge();
+    await until(() => pages[1].seen.has('secret'));
+    await club.expectOnlyBobToKnow(pages);
+  },
+);
+
+it('holds the user of a recheck while the table of the rights cannot be followed', async () => {
+  const club = await start();
+  await club.grantAnn();
+  const pages = await club.openPages();
+  await club.pool.query('alter table rights disable trigger user');
+  await expect(club.bridge().caughtUp()).rejects.toThrow('is disabled');
+  await club.pool.query(`${BAN}; ${SECRET}`);
+  await until(() => pages[1].seen.has('secret'));
+  expect(await club.rightOf('ann')).toBe('RuleFailed');
+  await club.pool.query('alter table rights enable trigger user');
+  await club.expectOnlyBobToKnow(pages);
+});
+
+it.each(['a restart of Postgres', 'a deploy', 'a restore that no rule has to wait for'])(
+  'lets no page wait for the reconciliation after %s',
+  async (cause) => {
+    const club = await start();
+    if (cause.includes('restore')) await club.dump();
+    await club.grantAnn();
+    await club.pool.query("insert into rights values ('eve')");
+    await club.bridge().caughtUp();
+    const pages = await club.openPages();
+    await club.bridge().stop();
+    club.block();
+    if (cause === 'a deploy') await club.syncRights('to_jsonb(upper(id))');
+    else if (cause.includes('restore')) await club.restore();
+    else {
+      // This row keeps the reconciliation from ending.
+      await club.pool.query(
+        "insert into rights values ('joe'); delete from odradek.notes; checkpoint",
+      );
+      await server.kill();
+      await server.start();
+      await club.pool.query('select odradek.recheck()');
+    }
+    await club.pool.query(SECRET);
+    const bridge = club.startBridge(cause.includes('restore') ? { rulesRead: [] } : {});
+    await until(() => pages.every(({ seen }) => seen.has('secret')));
+    expect((await bridge.status()).reconciliations.map((it) => it.topic)).toContain('rights');
+  },
+);

@@ -14,6 +14,7 @@ import { findLoss } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
+import { MISSED_RECHECKS, StaleRights } from './stale-rights.ts';
 import { watching } from './watch.ts';
 
 /** The topic of rechecks. */
@@ -21,6 +22,11 @@ export const RECHECKS = '';
 
 /** A run with this reason alerts nobody: with an expression such as `now()`, each run finds differences. */
 export const ALERTED = 'another log has found differences';
+
+/** A statement whose answer is for `Cursors.checkIncarnation`. */
+export const READING_INCARNATION = 'select to_json(odradek.incarnation())::text as answer';
+
+const MARK_OF_MISSED = `${json({ [MISSED_RECHECKS]: true })}::jsonb`;
 
 /** How long a bridge may go on under an id that another server has given up. */
 const ID_MS = 1000;
@@ -85,6 +91,7 @@ export class Cursors {
   readonly log: SourceLog;
   readonly id: string;
   readonly guard: OptionsGuard;
+  readonly staleRights: StaleRights;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
   /** `RECHECKS`, and the topics whose earlier changes a recheck waits for. */
@@ -124,6 +131,7 @@ export class Cursors {
     this.topics = [RECHECKS, ...port.app.topics.keys()];
     this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
     this.#rulesRead = rulesRead;
+    this.staleRights = new StaleRights(this, rulesRead);
     this.#restarts = port.restarts();
     this.slices = new WorkSlices(port.clock);
     this.args = this.argsFor(this.topics);
@@ -151,6 +159,10 @@ export class Cursors {
         // This locks the cursors, so that none is given up between the next statements.
         this.updating('seen_at = now()'),
         `select to_json(topic)::text as answer from ${this.rows} as it where keeps = 'nothing' and topic <> ''`,
+        this.updating(
+          `progress = coalesce(progress, '{}') || ${MARK_OF_MISSED}`,
+          "topic = '' and keeps = 'nothing'",
+        ),
         this.requesting('the log was away for long', "keeps <> 'all'"),
         this.updating("keeps = 'all'", "keeps <> 'all'"),
         // A log without claims comes from release 0.3.0, whose reconciliations have left such rows open to other writes.
@@ -159,8 +171,9 @@ export class Cursors {
           `topic <> '' and generation > 0 and exists (select from odradek.adopted)
            and exists (select from ${cursorOf(literal(this.id), "''")} as it where it.report is null)`,
         ),
-        `insert into odradek.cursors (log, topic, position, reason)
-         select ${literal(this.id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new'
+        `insert into odradek.cursors (log, topic, position, reason, progress)
+         select ${literal(this.id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new',
+           case when name = '' and exists ${cursorsOfTopic("''")} then ${MARK_OF_MISSED} end
          from unnest(${texts(this.topics.toSorted())}) as name
          where not exists ${cursorOf(literal(this.id), 'name')} on conflict do nothing`,
       ),
@@ -227,7 +240,17 @@ export class Cursors {
     if (this.hasLogRestarted) throw new CursorsOutdated('the log has changed');
     const last = new Map(witnesses.map((it) => [it.partition, this.#withPublished(topic, it)]));
     for (const it of last.values()) this.#verified.set(`${topic}/${it.partition}`, it.position);
-    return `select odradek.advance(${literal(this.id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})`;
+    return `select odradek.advance(${literal(this.id)}, ${literal(topic)}, ${position}, ${json(Object.fromEntries(last))})
+      where odradek.incarnation() = ${literal(this.#incarnation ?? '')}`;
+  }
+
+  /**
+   * For each read whose rows are written. If the database has been restored since the last poll, a step would write before
+   * anybody has looked for a loss, and its positions would hide that loss.
+   */
+  checkIncarnation(incarnation: string): void {
+    if (incarnation !== this.#incarnation)
+      throw new CursorsOutdated('Postgres was restarted or restored');
   }
 
   #withPublished(topic: string, witness: StoredWitness): StoredWitness {
@@ -263,8 +286,10 @@ export class Cursors {
     if (incarnation !== this.#incarnation) await this.#noteIncarnation(incarnation);
     this.#incarnation = incarnation;
     const hasManyNotes = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
+    await this.verified(polled);
+    await this.staleRights.holdForCopies(polled.cursors);
     return {
-      ...(await this.verified(polled)),
+      ...polled,
       hasManyNotes,
       mayFanOut: hasSignOfFanOut,
       mayHaveBulk: hasManyNotes || hasSignOfFanOut,
@@ -273,7 +298,7 @@ export class Cursors {
 
   async #noteIncarnation(incarnation: string): Promise<void> {
     const loss = await this.log.noteIncarnation(incarnation, async () => {
-      await this.#recheckAfterRestart();
+      await this.#recheckAfterRestart(incarnation);
       return findLoss(this);
     });
     if (loss !== undefined)
@@ -287,8 +312,9 @@ export class Cursors {
    * A restore or a failover can take back rights that rules read from any table. This comes before the log notes the
    * incarnation, so a crash repeats it. Rules must not be asked while a restore has left their tables empty.
    */
-  async #recheckAfterRestart(): Promise<void> {
+  async #recheckAfterRestart(incarnation: string): Promise<void> {
     await this.sql.run(bookkeeping(`do ${literal(`begin ${REFUSE_UNFINISHED_COPY} end`)}`));
+    await this.staleRights.holdAfterLoss(incarnation);
     await this.port.recheck({});
   }
 
@@ -353,7 +379,8 @@ export class Cursors {
       this.#idAskedMs = -Infinity;
       await this.sql.run(
         bookkeeping(
-          `insert into odradek.cursors (log, topic, position, keeps, reason) select ${literal(id)}, topic, position, keeps, 'the log may have been restored'
+          `insert into odradek.cursors (log, topic, position, keeps, reason, progress)
+           select ${literal(id)}, topic, position, keeps, 'the log may have been restored', case when topic = '' then ${MARK_OF_MISSED} end
            from ${this.rows} as it where not exists ${cursorOf(literal(id), 'it.topic')} order by topic on conflict do nothing`,
         ),
       );

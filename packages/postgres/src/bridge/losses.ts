@@ -1,10 +1,12 @@
 /**
  * Tells a restore of the database from a restart: only after a restore does the log have a position that the database has never given.
- * Calls that pages had made on the lost state are then refused or confined. So only an app with mutations in a database is examined.
+ * Calls that pages had made on the lost state are then refused or confined. For that only an app with mutations in a database is examined.
+ * Rules must not read the lost state either (stale-rights.ts).
  */
 import type { BridgePort, FoundLoss, SourceLog } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { COLLECTOR_ROW } from '../schema/newest.ts';
+import { readMemory } from './accepted-options.ts';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
 
 /** A position is at least this many times the time in milliseconds at which it was given. */
@@ -12,7 +14,7 @@ const POSITIONS_PER_MS = 100;
 /** How far the clock of the database may be ahead of those of the servers. */
 const SKEW_MS = 300_000;
 
-const IS_COLLECTED = `(select incarnation is not distinct from odradek.incarnation() from ${COLLECTOR_ROW} as it)`;
+export const IS_COLLECTED: string = `(select incarnation is not distinct from odradek.incarnation() from ${COLLECTOR_ROW} as it)`;
 
 /** What this file needs of the class `Cursors`, which calls it. */
 interface Cursors {
@@ -51,7 +53,7 @@ interface Known {
   readonly mayBeBehind: boolean;
 }
 
-const knownOf = ({ rows }: Cursors, topic: string): string => `
+const knownOf = ({ rows }: Pick<Cursors, 'rows'>, topic: string): string => `
   select json_build_object(
     'position', greatest(position, (select max((value ->> 'position')::bigint) from jsonb_each(witnesses))),
     'mayBeBehind', witnesses = '{}' or it.generation < topics.generation + requests
@@ -68,20 +70,54 @@ const hasGiven = (topic: string, position: number, { mayBeBehind }: Known): stri
     or ${mayBeBehind === true} and not ${IS_COLLECTED} and ${position} <= coalesce(pg_sequence_last_value('odradek.positions'), 0)
   )::text as answer`;
 
+/** Whether the database has been replaced by a dump. A restart and a failover change only the first part of an incarnation. */
+const IS_FROM_DUMP = `(
+  select substring(incarnation from ' .*') is distinct from substring(odradek.incarnation() from ' .*') from ${COLLECTOR_ROW} as it
+)`;
+
+/** Resolves with the time from which the database has lost changes of the topic, or with undefined. */
+async function lossIn(
+  cursors: Pick<Cursors, 'sql' | 'log' | 'rows'>,
+  topic: string,
+  trustsSequence: boolean,
+): Promise<number | undefined> {
+  const { sql, log } = cursors;
+  const [known = { position: 0, mayBeBehind: false }] = await sql.run<[Known?]>(
+    bookkeeping(knownOf(cursors, topic)),
+  );
+  const afterMs = Math.floor(known.position / POSITIONS_PER_MS) - SKEW_MS;
+  const last = await log.lastPosition(topic, afterMs);
+  if (last <= known.position) return undefined;
+  const mayBeBehind = known.mayBeBehind && trustsSequence;
+  const [isGiven] = await sql.run<[boolean]>(
+    bookkeeping(hasGiven(topic, last, { ...known, mayBeBehind })),
+  );
+  return isGiven ? undefined : afterMs;
+}
+
+/** As `findLoss`, for the rows of one topic. It does not rely on the sequence of a dump. */
+export async function mayHaveLost(
+  cursors: Pick<Cursors, 'sql' | 'log' | 'rows'>,
+  topic: string,
+): Promise<boolean> {
+  const [[isFromDump, isSynced]] = await cursors.sql.run<[[boolean, boolean]]>(
+    bookkeeping(
+      `select json_build_array(${IS_FROM_DUMP}, exists (select from odradek.topics where topic = ${literal(topic)}))::text as answer`,
+    ),
+  );
+  // A backup may be older than the topic's first audience.
+  const wasSynced =
+    isSynced || ((await readMemory(cursors.log, topic))?.definitions.length ?? 0) > 0;
+  return wasSynced && (await lossIn(cursors, topic, !isFromDump)) !== undefined;
+}
+
 /** To be called for a new incarnation of the database, before the bridge collects or writes. */
 export async function findLoss(cursors: Cursors): Promise<FoundLoss | undefined> {
-  const { sql, log } = cursors;
   const topics: string[] = [];
   let fromMs = Infinity;
   for (const topic of await examinedTopics(cursors)) {
-    const [known = { position: 0, mayBeBehind: false }] = await sql.run<[Known?]>(
-      bookkeeping(knownOf(cursors, topic)),
-    );
-    const afterMs = Math.floor(known.position / POSITIONS_PER_MS) - SKEW_MS;
-    const last = await log.lastPosition(topic, afterMs);
-    if (last <= known.position) continue;
-    const [isGiven] = await sql.run<[boolean]>(bookkeeping(hasGiven(topic, last, known)));
-    if (isGiven) continue;
+    const afterMs = await lossIn(cursors, topic, true);
+    if (afterMs === undefined) continue;
     topics.push(topic);
     fromMs = Math.min(fromMs, afterMs);
   }

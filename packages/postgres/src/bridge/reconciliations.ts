@@ -73,6 +73,7 @@ export class Reconciliations {
           cursors.updating(changes.join(), isUnchanged),
         ),
     );
+    if (progress.report.phase === 'done') cursors.staleRights.onReconciled();
     this.#log(ofTopic, progress.report, cursor.reason);
   }
 

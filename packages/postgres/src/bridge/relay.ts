@@ -2,7 +2,7 @@
 import { literal } from '../pool.ts';
 import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, texts } from './connection.ts';
-import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
+import { READING_INCARNATION, RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import { Delivery, type Collected, type Tallies } from './delivery.ts';
 
 /** More become one recheck of everybody. */
@@ -83,9 +83,13 @@ async function readStep(
   lastPosition: number,
   first = '',
 ): Promise<Step> {
-  const [read, definitions, polled] = await cursors.sql.run<[Read, StoredDefinition[], Polled]>(
-    first + bookkeeping(reading(cursors, topics, lastPosition), cursors.polling),
+  const [read, definitions, polled, incarnation] = await cursors.sql.run<
+    [Read, StoredDefinition[], Polled, string]
+  >(
+    first +
+      bookkeeping(reading(cursors, topics, lastPosition), cursors.polling, READING_INCARNATION),
   );
+  cursors.checkIncarnation(incarnation);
   await cursors.verified(polled);
   const waiting = polled.cursors
     .filter(({ change }) => change !== null && change <= lastPosition)
@@ -143,21 +147,23 @@ async function writeWithRechecks(
     : await sql.run<[RestOfRound]>(bookkeeping(restOfRound(readByRules, position)));
   const selections = hasRechecks ? [{}] : selectionsOf(rechecks);
   const recheck = (): Promise<unknown> => Promise.all(selections.map((it) => port.recheck(it)));
-  const writeAll = async (): Promise<void> => {
-    await recheck();
-    await write(cursors, tallies, step);
-    if (end === null) return;
-    for (;;) {
-      const next = await readStep(cursors, readByRules, end);
-      if (next.taken.length === 0) return;
-      await write(cursors, tallies, next);
-    }
-  };
   const written = new Set(step.taken.map(({ topic }) => topic));
   written.delete(RECHECKS);
   const needsHold = end !== null || readByRules.some((topic) => written.has(topic));
+  const writeAll = async (): Promise<void> => {
+    await recheck();
+    await write(cursors, tallies, step);
+    while (end !== null) {
+      const next = await readStep(cursors, readByRules, end);
+      if (next.taken.length === 0) break;
+      await write(cursors, tallies, next);
+    }
+    // These writes may have dropped the rows of a disputed topic.
+    if (needsHold) await cursors.staleRights.holdForRechecks(selections);
+  };
   // No page is held while a store is being built.
   if (needsHold) await Promise.all(Array.from(written, (topic) => log.sync(topic)));
+  await cursors.staleRights.holdForRechecks(selections);
   await log.whileHolding(position, needsHold ? selections : [], writeAll);
   // This is for the servers of earlier versions, which know no holds, and for a topic that `rulesRead` has left out.
   if (written.size > 0 || end !== null) await recheck();

@@ -3,7 +3,7 @@ import type { StoredRow } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, inTurn, json, type ReservedConnection } from './connection.ts';
-import { RECHECKS, type Cursors, type Polled } from './cursors.ts';
+import { READING_INCARNATION, RECHECKS, type Cursors, type Polled } from './cursors.ts';
 import type { Progress } from './progress.ts';
 
 /** If a topic has more rows in `odradek.shown` when a run begins, the run does not try to save its later passes. */
@@ -82,8 +82,14 @@ export async function fetchStep<Answers extends unknown[]>(
 ): Promise<{ answers: Answers; isRelayed: boolean }> {
   const answers = await cursors.sql.run<unknown[]>(
     inTurn(`select odradek.collect(${skipsLocked})`, declaring) +
-      bookkeeping('fetch all odradek_step', 'close odradek_step', cursors.polling),
+      bookkeeping(
+        'fetch all odradek_step',
+        'close odradek_step',
+        cursors.polling,
+        READING_INCARNATION,
+      ),
   );
+  cursors.checkIncarnation(answers.pop() as string);
   const polled = answers.pop() as Polled;
   const relevant = polled.cursors.filter(
     (it) => it.topic === report.topic || it.topic === RECHECKS,

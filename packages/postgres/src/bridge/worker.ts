@@ -125,7 +125,8 @@ export class Worker {
       const polled = await cursors.poll();
       if (this.#hasTurn(polled)) return;
       onHealthy();
-      const work = this.#workOf(polled);
+      // A bridge can die between its last reconciliation and the end of the hold.
+      const work = this.#workOf(polled) || (cursors.log.reconciliationHold() ? 'hold' : '');
       if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
       if (
         this.#nowMs() - sinceMs >= STALL_MS ||
@@ -149,7 +150,8 @@ export class Worker {
       this.#ready!.retry();
       if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
-      if (isWatching || snapshot !== idle || cursors.hasLogRestarted) {
+      const isHolding = cursors.log.reconciliationHold() !== undefined;
+      if (isWatching || snapshot !== idle || cursors.hasLogRestarted || isHolding) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);
         if (!this.#hasTurn(polled)) return;
         // A topic can become ready with work to do, although the database has not changed.
@@ -158,6 +160,7 @@ export class Worker {
         if (isIdle && hasAllTopics) idle = snapshot;
         if (!isIdle) busyMs = this.#nowMs();
         const hasMore = await this.step((skipsLocked) => rotation.run(polled, skipsLocked));
+        await cursors.staleRights.release();
         onHealthy();
         // After work comes the usual pause, in which the commits of a busy database gather for one round.
         isWatching = isIdle && this.#mayWatch(busyMs);

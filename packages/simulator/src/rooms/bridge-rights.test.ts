@@ -110,6 +110,38 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
     expect((await open('bob')).state()).toBe('has 1');
   });
 
+  it.each(['rule', 'authenticate'] as const)(
+    'a hold for a reconciliation outlasts rechecks, restarts and an outdated end, and then the %s reads the new rows',
+    async (reader) => {
+      const { world, port, open, holding, removeAnn, restartSecond } = await start(
+        hasPeers,
+        reader,
+      );
+      const log = port.logOf('db');
+      async function hold(topic: string, user: string): Promise<number> {
+        await world.result(log.holdUntilReconciled([topic], [{ user }]));
+        await world.result(port.recheck({ user }));
+        return log.reconciliationHold()!.position;
+      }
+      const first = await hold('members', 'ann');
+      const second = await hold('news', 'bob');
+      expect(log.reconciliationHold()!.topics).toEqual(['members', 'news']);
+      await restartSecond();
+      const pages = [await open('ann'), await open('bob')];
+      await world.result(holding(async () => {}));
+      await world.result(log.endReconciliationHold(first));
+      await world.wait(10 * MINUTE_MS);
+      await world.result(log.endSilentHold());
+      expect(pages.map((it) => it.state())).toEqual(['has 0', 'has 0']);
+      await world.result(removeAnn());
+      await world.result(log.endReconciliationHold(second));
+      await world.wait(MINUTE_MS);
+      expect(pages.map((it) => it.state())).toEqual(['denied after 0', 'has 1']);
+      await restartSecond();
+      expect((await open('bob')).state()).toBe('has 1');
+    },
+  );
+
   it('each server refuses a write to the row of a table, until an uninstall', async () => {
     const { world, port, database, overwrite, restartSecond } = await start(hasPeers);
     expect(await overwrite()).toContain('follows a table');

@@ -62,6 +62,20 @@ export interface SourceLog {
   ): Promise<void>;
   /** Call it while no recheck waits. It ends a hold that nobody has renewed for a minute, as when a restore has taken its recheck. */
   endSilentHold(): Promise<void>;
+  /**
+   * Holds these users and rooms until `endReconciliationHold`, or until no server has a bridge. A `recheck` of each selection has to
+   * follow. If there is such a hold already, this adds to its topics and selections, and gives it a higher position.
+   */
+  holdUntilReconciled(
+    topics: readonly string[],
+    selections: readonly RecheckOptions[],
+  ): Promise<void>;
+  /** That hold, as far as this server knows. */
+  reconciliationHold():
+    | { readonly position: number; readonly topics: readonly string[] }
+    | undefined;
+  /** It does nothing if the hold has a higher position by now. */
+  endReconciliationHold(position: number): Promise<void>;
   /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
   changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
   /**
@@ -72,6 +86,8 @@ export interface SourceLog {
     incarnation: string,
     findLoss?: () => Promise<FoundLoss | undefined>,
   ): Promise<FoundLoss | undefined>;
+  /** The one that any server has noted last. */
+  incarnation(): Promise<string | undefined>;
   /** The topics whose rooms may still show what the database has lost, as far as this server has read. Calls on that state are refused. */
   unmended(): Promise<Unmended | undefined>;
   /** These topics have been reconciled. It does nothing if the database has another incarnation by now. */

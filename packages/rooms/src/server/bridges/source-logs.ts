@@ -17,7 +17,7 @@ import { effectsOf, rowsOf } from './stored-rows.ts';
 import { lastPositionIn, searchLog } from './witnesses.ts';
 import { noteMended, unmendedOf } from '../log/database-losses.ts';
 import { logIdOf } from '../log/log-id.ts';
-import { noteIncarnation } from '../log/lost-calls.ts';
+import { noteIncarnation, notesOf } from '../log/lost-calls.ts';
 
 /** How often an idle bridge asks the owners. */
 const WATCH_MS = 10_000;
@@ -236,12 +236,26 @@ function stateOf(
   source: string,
 ): Pick<
   SourceLog,
-  'whileHolding' | 'endSilentHold' | 'changeNote' | 'noteIncarnation' | 'unmended' | 'noteMended'
+  | 'whileHolding'
+  | 'endSilentHold'
+  | 'holdUntilReconciled'
+  | 'reconciliationHold'
+  | 'endReconciliationHold'
+  | 'incarnation'
+  | 'changeNote'
+  | 'noteIncarnation'
+  | 'unmended'
+  | 'noteMended'
 > {
   return {
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
+    holdUntilReconciled: (topics, selections) =>
+      ready.then(() => holds.untilReconciled(source, topics, selections)),
+    reconciliationHold: () => holds.ofReconciliation(source),
+    endReconciliationHold: (position) => holds.endReconciliation(source, position),
+    incarnation: () => ready.then(async () => (await notesOf(logs)).get(source)?.incarnation),
     noteIncarnation: (incarnation, findLoss) =>
       ready.then(() => noteIncarnation(logs, clock, source, incarnation, findLoss)),
     unmended: () => ready.then(() => unmendedOf(logs, source)),

@@ -5,6 +5,8 @@
  * order, so a rule that is asked in between would still grant the right. A *hold* names the users and rooms whose read rules
  * wait, and a page gets nothing of a room while its rule is being asked.
  *
+ * A database can also have a hold that lasts until some topics are reconciled, which may take several bridges.
+ *
  * Running servers learn of a hold from the control topic. It is also a row of the state topic, for those that start meanwhile.
  */
 import { ClientClosed } from '@odradek/client';
@@ -22,13 +24,19 @@ const ROOM = '\u0000holds';
 /** A hold is *silent* if no bridge has renewed it for this long. */
 const HOLD_SILENCE_MS_MAX = 60_000;
 const RENEWAL_MS = 15_000;
+/** A hold for a reconciliation has this behind the name of its source. Its row outlives it, so that its positions keep increasing. */
+const OF_RECONCILIATION = '/reconciliation';
+/** If such a hold gets more, it selects everybody. */
+const SELECTIONS_MAX = 1000;
 
 /** A database has one at a time. A later one includes the selections of an earlier one that has not ended. */
 export interface Hold {
   readonly source: string;
-  /** That of its last recheck in the database. */
+  /** That of its last recheck in the database. In a hold for a reconciliation it only orders the changes of the hold. */
   readonly position: number;
   readonly selections: readonly RecheckOptions[];
+  /** The topics whose reconciliation it waits for. */
+  readonly topics?: readonly string[] | undefined;
 }
 
 /** Without selections, it ends the source's hold up to this position. */
@@ -55,6 +63,12 @@ const selects = ({ user, room }: RecheckOptions, userId: string, name: string): 
 
 const positionIn = (stored: string): number => (JSON.parse(stored) as Hold).position;
 
+function withoutRepetitions(selections: readonly RecheckOptions[]): RecheckOptions[] {
+  const distinct = new Map(selections.map((it) => [JSON.stringify([it.user, it.room]), it]));
+  const hasEverybody = selections.some((it) => it.user === undefined && it.room === undefined);
+  return hasEverybody || distinct.size > SELECTIONS_MAX ? [{}] : [...distinct.values()];
+}
+
 export class Holds {
   readonly #parts: HoldsParts;
   readonly #changes: Changes;
@@ -79,6 +93,8 @@ export class Holds {
         for (const it of holds) if (!this.#unsent.has(it.source)) this.#unsent.set(it.source, it);
       },
       receive: ({ holds = [] }) => holds.forEach((it) => this.#receive(it)),
+      // Nobody renews a hold for a reconciliation.
+      onGap: () => void this.open().catch((error: unknown) => this.#warnOfUnread(error)),
     });
   }
 
@@ -86,7 +102,12 @@ export class Holds {
   async open(): Promise<void> {
     const { partition } = this.#parts.logs().state;
     for (const { value } of await partition.whenSynced(() => readRows(partition, ROOM)))
-      this.#receive(JSON.parse(utf8Decode(value!)) as Hold);
+      this.#receive(JSON.parse(utf8Decode(value!)) as Notice);
+  }
+
+  #warnOfUnread(error: unknown): void {
+    if (!(error instanceof ClientClosed))
+      this.#parts.warnings.warn('the holds of bridges cannot be read', { error });
   }
 
   close(): void {
@@ -122,6 +143,41 @@ export class Holds {
     if (hold?.isSilent) await this.#end(hold);
   }
 
+  /** As `SourceLog.holdUntilReconciled`. */
+  async untilReconciled(
+    database: string,
+    topics: readonly string[],
+    selections: readonly RecheckOptions[],
+  ): Promise<void> {
+    const { clock, logs } = this.#parts;
+    const source = database + OF_RECONCILIATION;
+    let hold: Hold | undefined;
+    await logs().changeState(ROOM, source, (text) => {
+      const stored = JSON.parse(text ?? '{}') as Partial<Hold>;
+      // A restore of the log can take the row back, while a running server remembers a later one.
+      const position = Math.max((stored.position ?? 0) + 1, Math.floor(clock.wallTimeMs()));
+      hold = {
+        source,
+        position,
+        selections: withoutRepetitions([...(stored.selections ?? []), ...selections]),
+        topics: [...new Set([...(stored.topics ?? []), ...topics])],
+      };
+      return JSON.stringify(hold);
+    });
+    this.#send(hold!);
+  }
+
+  /** As `SourceLog.reconciliationHold`. */
+  ofReconciliation(database: string): { position: number; topics: readonly string[] } | undefined {
+    const hold = this.#holds.get(database + OF_RECONCILIATION);
+    return hold && { position: hold.position, topics: hold.topics ?? [] };
+  }
+
+  /** As `SourceLog.endReconciliationHold`. */
+  endReconciliation(database: string, position: number): Promise<void> {
+    return this.#end({ source: database + OF_RECONCILIATION, position });
+  }
+
   async #whileRenewing(hold: Hold, work: () => Promise<void>): Promise<void> {
     const { source, position } = hold;
     const { clock, logs } = this.#parts;
@@ -150,7 +206,7 @@ export class Holds {
     channel.send();
   }
 
-  #receive({ source, position, selections }: Notice): void {
+  #receive({ source, position, selections, topics }: Notice): void {
     const { clock, recheck } = this.#parts;
     const earlier = this.#holds.get(source);
     if (this.#changes.isClosed || (earlier !== undefined && earlier.position > position)) return;
@@ -158,11 +214,11 @@ export class Holds {
     if (selections === undefined) this.#holds.delete(source);
     else {
       const silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
-      this.#holds.set(source, { source, position, selections, silence, isSilent: false });
+      this.#holds.set(source, { source, position, selections, topics, silence, isSilent: false });
       if (earlier?.position === position) return;
     }
-    // `authenticate` is not held, so its answers of the meantime must not count.
-    for (const selection of earlier?.selections ?? []) recheck(selection);
+    // `authenticate` is not held, so its answers of the meantime must not count. A hold that only grows still has them all.
+    if (topics === undefined) for (const selection of earlier?.selections ?? []) recheck(selection);
     this.#changes.notify();
   }
 
@@ -173,14 +229,24 @@ export class Holds {
     hold.isSilent = true;
     hold.silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
     try {
-      if (!isFollowed(source)) return await this.#end(hold);
+      if (!isFollowed(source.replace(OF_RECONCILIATION, ''))) return await this.#end(hold);
       // This server may have missed the notice of its end.
       const { partition } = logs().state;
-      if ((await partition.whenSynced(() => partition.row(ROOM, source))) === undefined)
+      const row = await partition.whenSynced(() => partition.row(ROOM, source));
+      if (
+        row === undefined ||
+        (JSON.parse(utf8Decode(row.value!)) as Notice).selections === undefined
+      )
         return this.#receive({ source, position: hold.position });
-      warnings.warn('a bridge has stopped within a recheck: the selected pages wait for one', {
-        source,
-      });
+      if (hold.topics === undefined)
+        warnings.warn('a bridge has stopped within a recheck: the selected pages wait for one', {
+          source,
+        });
+      else
+        warnings.warn(
+          'pages wait until a bridge has reconciled topics that rules may read: see `bridge.status()`, and leave a topic that no rule reads out of `rulesRead`',
+          { source, topics: hold.topics.join() },
+        );
     } catch (error) {
       if (!(error instanceof ClientClosed))
         warnings.warn('the selected pages of a recheck still wait for a bridge', { source, error });
@@ -193,10 +259,11 @@ export class Holds {
   }
 
   #removeRow({ source, position }: Notice): Promise<void> {
+    const rest = source.endsWith(OF_RECONCILIATION) ? JSON.stringify({ source, position }) : null;
     return this.#parts
       .logs()
       .changeState(ROOM, source, (stored) =>
-        stored !== undefined && positionIn(stored) <= position ? null : undefined,
+        stored !== undefined && positionIn(stored) <= position ? rest : undefined,
       );
   }
 }

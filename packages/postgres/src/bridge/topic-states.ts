@@ -1,0 +1,79 @@
+/** Tells which topics may lack a committed change that is not in the outbox, and that only a reconciliation can bring. */
+import { COLLECTOR_ROW } from '../schema/newest.ts';
+import { BY_MIGRATION } from '../tables/audience.ts';
+import { ONLY_INDEXES } from '../tables/fingerprint.ts';
+import { texts } from './connection.ts';
+
+/** Such a reconciliation only makes sure. A restart that has lost something is found in losses.ts. */
+const REASONS_OF_CHECKS: readonly string[] = [
+  'Postgres was restarted or restored',
+  'it was asked for',
+  'a copy was asked for',
+  'the log has changed',
+  'rejected rows may fit now',
+  'rows of format 1 have to be protected',
+];
+
+/** Changes can be dropped before such a reconciliation begins, but the later ones flow as usual. */
+const REASONS_OF_DEPLOYS: readonly string[] = [
+  'the log is new',
+  'the first copy',
+  'the options have changed',
+  'the options were disputed',
+  'the app has other options',
+  'it is no longer followed',
+  'columns have changed',
+  'partitions have changed',
+  'a view has changed',
+  'a type has changed',
+  'a function has changed',
+  ONLY_INDEXES,
+  BY_MIGRATION,
+];
+
+export interface TopicState {
+  readonly topic: string;
+  /** How many requests for a reconciliation the log has yet to meet. */
+  readonly requests: number;
+  /** Whether a run has begun since the last of them. */
+  readonly hasBegun: boolean;
+  /** The last reason of the log's own requests, and of those for all logs. */
+  readonly reasons: readonly string[];
+  /** Set while an audience is suspended, or the triggers have left out notes. The request comes when that has ended. */
+  readonly isInterrupted: boolean;
+}
+
+/** A query for the `TopicState`s of those `topics` that tables go or went to. `cursors` is a subquery for those of one log. */
+export const topicStates = (cursors: string, topics: readonly string[]): string => `
+  select to_json(array(
+    select json_build_object(
+      'topic', topic, 'requests', topics.generation + requests - it.generation,
+      'hasBegun', coalesce((progress ->> 'goal')::integer = topics.generation + requests, false),
+      'reasons', array_remove(array[it.reason, topics.reason], null),
+      'isInterrupted', exists (
+        select from odradek.audiences where audiences.topic = topics.topic and (problem is not null or (
+          select overflow is not null or pg_sequence_last_value('odradek.note_numbers') > note_limit from ${COLLECTOR_ROW} as collector
+        ))
+      )
+    )
+    from ${cursors} as it join odradek.topics using (topic) where topic = any(${texts(topics)})
+  ))::text as answer`;
+
+export const isReconciled = ({ requests, isInterrupted }: TopicState): boolean =>
+  requests <= 0 && !isInterrupted;
+
+const isOneOf = (known: readonly string[], reason: string): boolean =>
+  known.some((it) => reason.endsWith(it));
+
+/**
+ * Whether a recheck has to wait for the topic. It does for each reason that is not listed here. `isNamed` says that `rulesRead`
+ * names the topic. By default most topics are read by no rule, so a deploy delays only the rechecks from before its reconciliation.
+ */
+export function delaysRechecks(state: TopicState, isNamed: boolean): boolean {
+  const { requests, hasBegun, reasons, isInterrupted } = state;
+  if (isInterrupted || requests <= 0) return isInterrupted;
+  // Each request replaces the reason of the one before.
+  if (requests === 1 && isOneOf(REASONS_OF_CHECKS, reasons[0]!)) return false;
+  const harmless = [...REASONS_OF_CHECKS, ...REASONS_OF_DEPLOYS];
+  return isNamed || !hasBegun || !reasons.every((it) => isOneOf(harmless, it));
+}
