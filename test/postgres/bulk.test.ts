@@ -315,6 +315,8 @@ it('lets a recheck and what follows it pass a bulk change that no rule reads', a
   });
   const bridge = startBridge(undefined, { rulesRead: [notes] }, port);
   await bridge.caughtUp();
+  // The first copy of the notes has had a recheck of its own.
+  expect(calls.splice(0)).toEqual(['recheck']);
 
   // The first recheck commits with the bulk, the second while Postgres evaluates it, and the third while it is relayed.
   const open = await holdAtGate(`${INSERT_BULK}; ${withRecheck(1)}`);
