@@ -59,7 +59,7 @@ async function start() {
   const written: unknown[] = [];
 
   /** A preview has a log of its own. */
-  async function newServer(isPreview = false, described = orders) {
+  async function newServer(isPreview = false, described = orders, hasPooler = false) {
     const log = isPreview ? await startBroker({ port: 0 }) : broker;
     if (isPreview) onTestFinished(() => log.stop());
     const own = newPool();
@@ -71,7 +71,8 @@ async function start() {
         await onQuery(typeof statement === 'string' ? statement : statement.text);
         return query(statement, ...more);
       };
-      Object.assign(client, { query: observed });
+      // A pooler gives its clients ids of its own.
+      Object.assign(client, { query: observed }, hasPooler && { processID: 1 });
     });
     const gateway = await startGateway({ app: appOf(described), brokers: log.brokers });
     const port = gateway.bridgePort();
@@ -130,6 +131,14 @@ async function start() {
             onQuery = () => {};
             return new Promise((release) => resolve(release));
           };
+        }),
+      /** From now on none of its queries reaches Postgres, and its connections stay open. Resolves with a function that ends this. */
+      freeze: () =>
+        new Promise<() => void>((resolve) => {
+          let thaw!: () => void;
+          const promise = new Promise<void>((release) => (thaw = release));
+          onTestFinished(() => thaw());
+          onQuery = () => (resolve(thaw), promise);
         }),
       /** Resolves when a call of this server has begun to wait for the claim of another. */
       whenWaiting: () =>
@@ -331,6 +340,65 @@ it.each(['a column', 'the audience', 'a column, and added another'])(
     await next.stop();
     await pass(20_000, restarted);
     expect([await restarted.row(), warnings]).toEqual([{ ...SHOWN, price: 2 }, ROLLBACK]);
+  },
+);
+
+it.each(['a column', 'the audience'])(
+  'shows nothing more if an old server restarts while a new one is frozen that has hidden %s',
+  async (what) => {
+    const { pool, warnings, written, newServer, running, setPrice, skip, pass } = await start();
+    await (await running(WIDE)).stop();
+    const next = await newServer();
+    await (what === 'a column' ? next.call(NARROW) : next.end());
+    await next.startBridge();
+    await next.freeze();
+    const restarted = await newServer();
+    await restarted.call(WIDE);
+    await restarted.rollBack();
+    await setPrice(2);
+    await pass(120_000, restarted);
+    expect(written).toEqual([SHOWN, what === 'a column' ? HIDDEN : null]);
+    await until(() => warnings.some((it) => it.includes('cannot be followed')));
+
+    const { problem } = (await restarted.status()).tables[0]!;
+    const [statement] = /select pg_terminate_backend\(\d+\)/.exec(problem!)!;
+    await pool.query(statement);
+    await until(async () => {
+      skip(5000);
+      return isDeepStrictEqual(await restarted.row(), { ...SHOWN, price: 2 });
+    });
+  },
+);
+
+it('gives a server that was frozen time to answer when it has lost its session', async () => {
+  const { pool, written, running, rolledBack, pass } = await start();
+  await (await running(WIDE)).stop();
+  const next = await running(NARROW);
+  const thaw = await next.freeze();
+  const restarted = await rolledBack(WIDE);
+  await pass(120_000, restarted);
+  await pool.query(`select pg_terminate_backend(pid, 60000) from pg_locks
+    where locktype = 'advisory' and mode = 'ShareLock'`);
+  await restarted.caughtUp();
+  thaw();
+  await until(async () => (await restarted.status()).tables[0]!.problem === null);
+  expect(written).toEqual([SHOWN, HIDDEN]);
+});
+
+it.each([false, true])(
+  'leaves no lock in a session when its bridge has stopped, and takes none behind a pooler: %s',
+  async (hasPooler) => {
+    const { pool, newServer, running } = await start();
+    const locks = async () =>
+      (await pool.query("select from pg_locks where locktype = 'advisory' and mode = 'ShareLock'"))
+        .rowCount;
+    await (await running(WIDE)).stop();
+    const next = await newServer(false, orders, hasPooler);
+    await next.call(NARROW);
+    await next.startBridge();
+    await until(async () => (await locks()) === (hasPooler ? 0 : 1));
+    await next.stop();
+    await until(async () => (await locks()) === 0);
   },
 );
 

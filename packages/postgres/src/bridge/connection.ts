@@ -1,7 +1,8 @@
-/** How a bridge talks to the database: whole transactions in one message each, which leave nothing behind in the session. */
+/** How a bridge talks to the database: whole transactions in one message each, which leave nothing behind in the session but its marks. */
 import { literal, type Pool, type PoolClient, type Statement } from '../pool.ts';
 import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { NO_BITMAP_SCANS, NO_TRANSACTION_TIMEOUT } from '../schema/settings.ts';
+import { SessionMarks } from './session-marks.ts';
 
 /** After this the connection counts as dead. If it is not, the transaction still runs to its end. */
 const ANSWER_MS_MAX = 60_000;
@@ -64,6 +65,7 @@ function noteLoss(this: PoolClient): void {
 
 /** Keeps one connection of a pool, so that a busy app does not starve the bridge. Whoever finds it in use borrows another. */
 export class ReservedConnection implements Pool {
+  readonly marks: SessionMarks = new SessionMarks();
   readonly #pool: Pool;
   /** Each function releases a connection that is in use. */
   readonly #lent = new Set<(destroy: boolean) => void>();
@@ -78,15 +80,17 @@ export class ReservedConnection implements Pool {
   async connect(): Promise<PoolClient> {
     const kept = this.#kept;
     this.#kept = undefined;
-    if (kept && lost.has(kept)) giveBack(kept, true);
+    if (kept && lost.has(kept)) this.#giveBack(kept, true);
     const client = kept && !lost.has(kept) ? kept : await this.#borrow();
     const release = (destroy = false): void => {
       if (!this.#lent.delete(release)) return;
-      if (!destroy && this.#kept === undefined && this.#waiting === 0) this.#kept = client;
-      else giveBack(client, destroy);
+      const isWanted = this.#kept === undefined || this.marks.isOn(client);
+      if (destroy || !isWanted || this.#waiting > 0) return this.#giveBack(client, destroy);
+      if (this.#kept !== undefined) this.#giveBack(this.#kept, false);
+      this.#kept = client;
     };
     this.#lent.add(release);
-    return {
+    const lent: PoolClient = {
       query: (statement: string | Statement, values?: unknown[]) =>
         client.query({
           ...(typeof statement === 'string' ? { text: statement } : statement),
@@ -97,6 +101,13 @@ export class ReservedConnection implements Pool {
       off: (event, listener) => client.off(event, listener),
       release,
     };
+    try {
+      if (this.marks.areDueOn(client)) await this.marks.apply(client, lent);
+    } catch (error) {
+      release(true);
+      throw error;
+    }
+    return lent;
   }
 
   /** Resolves with the parsed texts of all columns named `answer`, and with those of all columns named `lines` as they are. */
@@ -123,8 +134,18 @@ export class ReservedConnection implements Pool {
   close(): void {
     this.#isClosed = true;
     for (const release of this.#lent) release(true);
-    if (this.#kept !== undefined) giveBack(this.#kept, false);
+    // Nobody waits for the removal of marks now, and they end with the session.
+    if (this.#kept !== undefined) this.#giveBack(this.#kept, this.marks.isOn(this.#kept));
     this.#kept = undefined;
+  }
+
+  #giveBack(client: PoolClient, destroy: boolean): void {
+    if (destroy) this.marks.forget(client);
+    if (!this.marks.isOn(client)) return giveBack(client, destroy);
+    this.marks.remove().then(
+      () => giveBack(client, false),
+      () => giveBack(client, true),
+    );
   }
 
   async #borrow(): Promise<PoolClient> {

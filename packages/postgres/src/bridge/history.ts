@@ -32,7 +32,7 @@ export interface Shown extends History {
 /** By the `table_name` of an audience. */
 export type Shapes = ReadonlyMap<string, Shape>;
 
-const digestOf = (text: string): number => crc32cJs(utf8Encode(text)) >>> 0;
+export const digestOf = (text: string): number => crc32cJs(utf8Encode(text)) >>> 0;
 
 function digestedParts(definition: Definition | undefined, shapes: Shapes): Map<number, Part> {
   if (definition === undefined) return new Map();

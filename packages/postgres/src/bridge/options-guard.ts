@@ -28,7 +28,8 @@ import { lacksFieldOfLaterVersion } from './held-calls.ts';
 import { judgeTopic, wants, type Judgement } from './judgement.ts';
 import { OwnClaims } from './own-claims.ts';
 import { PutBacks, deviationsOf, mayReveal, type Deviation } from './put-backs.ts';
-import { RollCall, type Unwanted } from './roll-call.ts';
+import { RollCall, markOf, questionsOf, type SessionsOf, type Unwanted } from './roll-call.ts';
+import { MARKED_SESSIONS } from './session-marks.ts';
 
 const RETRY_MS = 30_000;
 /** A senior log has judged a change after this time. */
@@ -42,6 +43,7 @@ const AWAITS_CLAIM =
 interface OwnCursors extends OwnRows {
   readonly port: { readonly clock: Clock };
   readonly log: SourceLog;
+  readonly id: string;
 }
 
 interface Dispute {
@@ -120,10 +122,28 @@ export class OptionsGuard {
   settle(cursors: OwnCursors): Promise<void> {
     const settling = this.#lastSettling.then(async () => {
       // After a change, all is surveyed anew. What is left after these passes waits for the next call.
-      for (let pass = 0; pass < 6; pass++) if (await this.#settle(cursors)) return;
+      for (let pass = 0; pass < 6; pass++) if (await this.#settle(cursors)) break;
+      this.#markSession(cursors);
     });
     this.#lastSettling = settling.catch(() => {});
     return settling;
+  }
+
+  /** Only a topic that has had other options can have a held call. A session has few marks, so the latest changes come first. */
+  #markSession({ sql, id }: OwnCursors): void {
+    const questions = [...this.#memories]
+      .filter(([, { former = [] }]) => former.length > 0)
+      .sort(([, one], [, other]) => other.latestMs - one.latestMs)
+      .flatMap(([topic]) => this.#declarations.ownOf(topic) ?? [])
+      .flatMap(questionsOf);
+    sql.marks.want(questions.map((it) => markOf(id, it)));
+  }
+
+  async #readSessions({ sql, id }: OwnCursors): Promise<SessionsOf> {
+    if (!this.rollCall.hasHeldCalls) return () => [];
+    const [marked] = await sql.run<[[mark: number, pid: number][]]>(MARKED_SESSIONS);
+    return (question) =>
+      marked.filter(([mark]) => mark === markOf(id, question)).map(([, pid]) => pid);
   }
 
   #isWanted(topic: string, stored: readonly StoredDefinition[]): boolean {
@@ -152,13 +172,15 @@ export class OptionsGuard {
     if (cursors.log !== this.#log) this.#memories.clear();
     this.#log = cursors.log;
     const before = topics.map((topic) => declarations.get(topic));
+    const sessionsOf = await this.#readSessions(cursors);
     const survey = await surveyOf(cursors);
     if (declarations.isChanging) return true;
     if (topics.some((topic, at) => declarations.get(topic) !== before[at])) return false;
 
     this.#putBacks.review(survey);
     const claims = this.#ownClaims.withDeclarations(survey, topics);
-    const afterRollCall = claims === survey.own && this.rollCall.hold(claims, survey, topics);
+    const afterRollCall =
+      claims === survey.own && this.rollCall.hold(claims, survey, topics, sessionsOf);
     if (afterRollCall) {
       await publish(cursors, survey.own, afterRollCall);
       return false;

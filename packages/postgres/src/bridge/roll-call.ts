@@ -3,7 +3,8 @@
  *
  * A server that disagrees with an audience puts a *question* into the log's claims, and any server that agrees removes it. So
  * nothing is written while all agree. If the question stays, the server that has asked reports a problem. Later it returns
- * to its own options, unless they may show more. A server whose call is held (held-calls.ts) returns to them in any case, and sooner.
+ * to its own options, unless they may show more. A server whose call is held (held-calls.ts) returns to them in any case, and sooner,
+ * but not while a session shows that the server which would answer is only frozen (session-marks.ts).
  */
 import { joinName, tableOfKey, topicOrTable, type BridgePort } from '@odradek/rooms/bridges';
 import type { AudienceKey } from '../tables/audience.ts';
@@ -11,7 +12,7 @@ import { agreeOn, definitionIn, isAmong, isSameAudience } from '../tables/declar
 import { keyOf, namedBy, textOf } from '../tables/declarations.ts';
 import type { Declaration, Declarations, Definition } from '../tables/declarations.ts';
 import { entryOf, shapesOf, type Claims, type Survey } from './claims.ts';
-import { mayShowMore } from './history.ts';
+import { digestOf, mayShowMore } from './history.ts';
 import { DEPLOY_MS } from './put-backs.ts';
 
 /** A running bridge answers within two seconds. */
@@ -30,6 +31,20 @@ const ROLLED_BACK =
 const ONLY_MIGRATED =
   'a migration has set options that may hide something, and no running server has made that call. The rooms follow the migration: deploy the call, or apply the earlier options as a migration';
 
+const isFrozen = (sessions: readonly number[]): string =>
+  `a server with the later options does not answer, but is still connected. The earlier options of this server could show what those hide, so they wait: stop that server or let it go on. If its machine is gone, run: select ${sessions.map((pid) => `pg_terminate_backend(${pid})`).join(', ')}`;
+
+/** The processes in Postgres whose servers would answer a question. */
+export type SessionsOf = (question: string) => readonly number[];
+
+/** The mark of a session (session-marks.ts) whose server would answer this question in this log. */
+export const markOf = (log: string, question: string): number =>
+  digestOf(`${log} ${question}`) >>> 1;
+
+/** The questions that a server with these calls answers. */
+export const questionsOf = (own: Declaration): string[] =>
+  namedBy(own).map((it) => questionOfCall(own, it));
+
 /** An audience whose options no running server has confirmed. */
 export interface Unwanted extends AudienceKey {
   readonly problem: string;
@@ -46,6 +61,8 @@ interface Stance extends AudienceKey {
   readonly reportMs?: number;
   /** Set if it is about the version of the accepted rows, and not about a call. */
   readonly isOfVersion?: true;
+  /** Set if a server that would answer is still connected. */
+  readonly hasSession?: true;
 }
 
 interface Wait {
@@ -134,7 +151,12 @@ export class RollCall {
   }
 
   /** Asks, answers, and returns to the own options. The result is the claims to publish, or undefined if they stay. */
-  hold(claims: Claims, survey: Survey, topics: readonly string[]): Claims | undefined {
+  hold(
+    claims: Claims,
+    survey: Survey,
+    topics: readonly string[],
+    sessionsOf: SessionsOf,
+  ): Claims | undefined {
     const nowMs = this.#port.clock.monotonicMs();
     const pauseMs = Math.min(PAUSE_MS_MAX, nowMs - this.#heldMs);
     const earlierWaits = this.#waits;
@@ -144,7 +166,9 @@ export class RollCall {
     for (const topic of topics) {
       const asked = entryOf(claims.questions, topic) ?? {};
       const questions = this.#stillAsked(asked, claims, topic);
-      const stances = this.#stancesOn(topic, claims, survey);
+      const stances = this.#stancesOn(topic, claims, survey).map((it) =>
+        this.#withSessions(it, sessionsOf),
+      );
       this.#reviewHeldCalls(topic, stances, asked);
       for (const stance of stances) {
         const { question, problem } = stance;
@@ -154,7 +178,10 @@ export class RollCall {
         }
         const askedAtMs = (questions[question] ??= survey.nowMs);
         const earlier = earlierWaits.get(question);
-        const waitedMs = earlier?.askedAtMs === askedAtMs ? earlier.waitedMs + pauseMs : 0;
+        // A server that goes on may lose its session before it can answer.
+        const isSame =
+          earlier?.askedAtMs === askedAtMs && (stance.hasSession || !earlier.stance.hasSession);
+        const waitedMs = isSame ? earlier.waitedMs + pauseMs : 0;
         this.#waits.set(question, { stance, askedAtMs, waitedMs });
       }
       if (JSON.stringify(questions) !== JSON.stringify(asked))
@@ -163,6 +190,14 @@ export class RollCall {
       if (declaration) next = { ...next, topics: { ...next.topics, [topic]: declaration } };
     }
     return next === claims ? undefined : next;
+  }
+
+  #withSessions(stance: Stance, sessionsOf: SessionsOf): Stance {
+    const { question, returnMs } = stance;
+    if (returnMs === undefined || !this.#heldCalls.has(question)) return stance;
+    const sessions = sessionsOf(question);
+    if (sessions.length === 0) return stance;
+    return { ...keyOf(stance), question, problem: isFrozen(sessions), hasSession: true };
   }
 
   #reviewHeldCalls(
