@@ -85,14 +85,20 @@ async function start({
   /** While it is set, no reconciliation can write to the topic of the rights. */
   let isBlocked = false;
   let bridge: Bridge;
+  let afterNextWrite: (() => Promise<unknown>) | undefined;
   function startBridge(options?: BridgeOptions): Bridge {
     const port = broker.bridgePort();
     const logOf: BridgePort['logOf'] = (source) => {
       const log = port.logOf(source);
-      const write: typeof log.write = (room, to, changes) =>
-        isBlocked && to === name && changes[0]!.transaction === '0'
-          ? Promise.reject(new Error('the log is away'))
-          : log.write(room, to, changes);
+      const write: typeof log.write = async (room, to, changes) => {
+        if (isBlocked && to === name && changes[0]!.transaction === '0')
+          throw new Error('the log is away');
+        const result = await log.write(room, to, changes);
+        const then = afterNextWrite;
+        afterNextWrite = undefined;
+        await then?.();
+        return result;
+      };
       return { ...log, write };
     };
     return (bridge = db.bridge({ bridgePort: () => ({ ...port, logOf }) }, options));
@@ -122,9 +128,10 @@ async function start({
     ...{ pool, at, rights, syncRights, startBridge, watch, rightOf, untilSecretIsInLog },
     bridge: () => bridge,
     block: (): void => void (isBlocked = true),
+    afterNextWrite: (then: () => Promise<unknown>): void => void (afterNextWrite = then),
     readRooms: (): void => void (readsRooms = true),
     dump: () => run('pg_dump', '-Fc', '-f', at('dump'), url),
-    restore: () => run('pg_restore', '--clean', '-d', url, at('dump')),
+    restore: () => run('pg_restore', '--clean', '--if-exists', '-d', url, at('dump')),
     async grantAnn(): Promise<void> {
       await pool.query(
         kind === 'bans' ? 'delete from rights' : "insert into rights values ('ann')",
@@ -178,6 +185,55 @@ it.each<Setting & { bridgeState: string }>([
   }
   await club.pool.query(SECRET);
   if (bridgeState !== 'runs') club.startBridge();
+  await club.expectOnlyBobToKnow(pages);
+});
+
+it('takes back a right with a failover, which unlike a dump keeps the ids of tables', async () => {
+  const club = await start();
+  await club.dump();
+  await club.grantAnn();
+  const pages = await club.openPages();
+  await club.bridge().stop();
+  await club.restore();
+  await club.pool.query(
+    `update odradek.collector set incarnation = '1' || odradek.incarnation(); ${SECRET}`,
+  );
+  club.block();
+  club.startBridge();
+  await club.expectOnlyBobToKnow(pages);
+});
+
+it('takes back a right with a restore that comes before the bridge has moved its cursor', async () => {
+  const club = await start();
+  await club.dump();
+  club.block();
+  const pages = await new Promise<Awaited<ReturnType<typeof club.openPages>>>((resolve, reject) => {
+    club.afterNextWrite(async () => {
+      const opened = await club.openPages();
+      await club.restore();
+      await club.pool.query(SECRET);
+      resolve(opened);
+    });
+    club.pool.query('delete from rights').catch(reject);
+  });
+  await club.expectOnlyBobToKnow(pages);
+});
+
+it('takes back a right with a backup from before its table was synced', async () => {
+  const club = await start({ isSynced: false });
+  await club.dump();
+  await club.syncRights();
+  await club.bridge().caughtUp();
+  club.readRooms();
+  await club.grantAnn();
+  const pages = await club.openPages();
+  await club.bridge().stop();
+  // The dump does not know these triggers, which would keep it from dropping the schema.
+  await club.pool.query('drop schema odradek cascade');
+  await club.restore();
+  await club.pool.query(SECRET);
+  club.block();
+  club.startBridge();
   await club.expectOnlyBobToKnow(pages);
 });
 
