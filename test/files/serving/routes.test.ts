@@ -177,16 +177,17 @@ describe.each(['a socket', 'fetch'] as const)('through %s', (through) => {
     }
   });
 
-  it('tells only the owner that no record has referred to a file yet', async () => {
+  it('tells only the owner whether a record has referred to a file', async () => {
     const [stored, removed] = [await site.store(digits), await site.refer(digits)];
     await site.room.publish(posts, { key: removed.id, value: null });
     const files = [stored, removed, referenceTo(digits)];
     const body = JSON.stringify({ files: files.map((it) => ({ room: ROOM, key: fileKeyOf(it) })) });
-    const expected = { ann: { status: 'unknown', isUnused: true }, bob: { status: 'unknown' } };
-    for (const [user, last] of Object.entries(expected)) {
+    const expected = { ann: [{ wasUsed: true }, { isUnused: true }], bob: [{}, {}] };
+    for (const [user, uses] of Object.entries(expected)) {
       const response = await site.ask(user, 'status', { method: 'POST', body });
       const reply = (await response.json()) as { files: unknown };
-      expect(reply.files).toEqual([{ status: 'ready' }, { status: 'unknown' }, last]);
+      const unknown = uses.map((use) => ({ status: 'unknown', ...use }));
+      expect(reply.files).toEqual([{ status: 'ready' }, ...unknown]);
     }
   });
 

@@ -43,6 +43,8 @@ export interface StatusReply {
     readonly status: FileStatus;
     /** Only for the owner of an 'unknown' file: the room knows of no record that has referred to it. Earlier servers never send it. */
     readonly isUnused?: true | undefined;
+    /** Only for the owner of an 'unknown' file: a record has referred to it, and none does any more. Earlier servers never send it. */
+    readonly wasUsed?: true | undefined;
     /** Only with `isUnused`: rows of the app follow a database, so a record that a restore has lost can return at any time. */
     readonly mayReturn?: true | undefined;
     /** As `?ticket=`, it stands in for the token of this request, for this file alone. A `<video>` cannot send a header. */

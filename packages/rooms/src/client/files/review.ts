@@ -32,6 +32,10 @@ const DRAFT_MS = 30 * 24 * 3_600_000;
 
 const hadRecord = (entry: Entry): boolean => entry.state !== 'draft' || entry.hadRecord === true;
 
+/** Only the server knows of a record that came and went between two questions, because the outbox forgets the write of a removed record. */
+const usedAmong = (entries: readonly Entry[], answers: readonly Answer[]): Set<Entry> =>
+  new Set(entries.filter((entry, at) => hadRecord(entry) || answers[at]!.wasUsed));
+
 export class Review {
   readonly #context: FilesContext;
   readonly #watch: StatusWatch;
@@ -218,8 +222,9 @@ export class Review {
       else if (isOwn || EVENT_OF_STATUS[status] !== 'server.awaits')
         await catalog.send(entry, EVENT_OF_STATUS[status]);
     }
+    const used = usedAmong(entries, answers);
     const mayChange = (entry: Entry): boolean =>
-      this.#hasExpired(entry) || (isUnsent(entry) && (isFull || hadRecord(entry)));
+      this.#hasExpired(entry) || (isUnsent(entry) && (isFull || used.has(entry)));
     const unused = ownUnknown.filter((entry) => mayChange(entry) && this.#isRecovered(entry));
     const waiting = ownUnknown.filter(
       (entry) => hadRecord(entry) && entry.state !== 'orphaned' && !unused.includes(entry),
@@ -296,8 +301,9 @@ export class Review {
     const everWritten = needsAll ? await idsInWrites(outbox, 'all') : undefined;
     const written = await idsInWrites(outbox, 'unsent');
     const answers = await askStatus(this.#context, entries, signal);
+    const used = usedAmong(entries, answers);
     const wasWritten = (entry: Entry): boolean =>
-      hadRecord(entry) || !!everWritten?.has(entry.ref.id);
+      used.has(entry) || !!everWritten?.has(entry.ref.id);
     const awaited = await this.awaitedAmong(entries, answers, wasWritten);
     for (const [at, entry] of entries.entries()) {
       const { status } = answers[at]!;

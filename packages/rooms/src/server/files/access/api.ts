@@ -27,7 +27,7 @@ export interface FileVisit {
   readonly identity: Identity;
   status(request: StatusRequest): Promise<readonly FileStatus[]>;
   /** What the owner of an unknown file is also told. It takes an element of the request that `status` has answered. */
-  useOf(place: FilePlace): Pick<StatusReply['files'][number], 'isUnused' | 'mayReturn'>;
+  useOf(place: FilePlace): Pick<StatusReply['files'][number], 'isUnused' | 'wasUsed' | 'mayReturn'>;
   /** For the rooms in which `status` has found a file that the user may have, and for the user's drafts in other rooms. */
   roomTags(): StatusReply['rooms'];
   /** Like `append`, it first ends an earlier request for the same upload, whose connection may be dead. */

@@ -73,9 +73,10 @@ export function roomTagsOf({ roomsWithFiles, drafts, parts }: Visitor): StatusRe
 }
 
 export function useOf(
-  { drafts, parts }: Visitor,
+  { drafts, orphans, parts }: Visitor,
   place: FilePlace,
 ): ReturnType<FileVisit['useOf']> {
+  if (orphans.has(place)) return { wasUsed: true };
   if (!drafts.has(place)) return {};
   return { isUnused: true, mayReturn: parts.services.followedRows.mayExist || undefined };
 }
@@ -96,9 +97,10 @@ async function lookUp(visitor: Visitor, place: FilePlace): Promise<Found> {
   const isGone = isOwner && (await contents.isGone(place.room, idInFileKey(place.key)));
   // That device also keeps a file whose record was removed before the upload.
   const mayBeOrphan = isOwner && !isGone;
-  if (mayBeOrphan && (await references.firstUseMs(place.room, place.key)) !== undefined)
+  if (mayBeOrphan && (await references.firstUseMs(place.room, place.key)) !== undefined) {
     roomsWithFiles.add(place.room);
-  else if (mayBeOrphan) visitor.drafts.add(place);
+    visitor.orphans.add(place);
+  } else if (mayBeOrphan) visitor.drafts.add(place);
   return { place, status: isGone ? 'gone' : 'unknown' };
 }
 

@@ -25,6 +25,8 @@ export class Visitor {
   readonly roomsWithFiles: Set<string> = new Set();
   /** The user's own files of which this request has found no trace. */
   readonly drafts: Set<FilePlace> = new Set();
+  /** The user's own files whose last record is gone. */
+  readonly orphans: Set<FilePlace> = new Set();
   readonly #identify: () => Promise<Identity | undefined>;
   readonly #releases: (() => void)[] = [];
   #account: Account | undefined;
