@@ -1,4 +1,5 @@
 /** Tests how a page that has kept writes in many rooms verifies them, in virtual time. */
+import { linkDirectly } from '@odradek/rooms/client';
 import type { RoomFront, StorageTransaction, ToFront } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
@@ -86,6 +87,28 @@ describe('after a restore', () => {
     const { pending } = await world.result(front.verifiedUnsent());
     expect((await missing()).length).toBeLessThanOrEqual(pending);
   });
+
+  it.each(['an open tab', 'a new tab'])(
+    'a first attempt to connect that hangs is begun again for a sign-out in %s',
+    async (tab) => {
+      const { world, page, front, missing } = await start(3);
+      page.crash();
+      page.setOffline(false);
+      let attempts = 0;
+      const session = await page.lead({
+        credentials: () => (attempts++ === 0 ? new Promise(() => {}) : Promise.resolve('ann')),
+      });
+      await world.wait(2_000);
+      page.session = undefined;
+      const signingOut = tab === 'a new tab' ? page.front() : front;
+      const counting = signingOut.verifiedUnsent();
+      await world.wait(10);
+      if (signingOut !== front) linkDirectly(signingOut, session);
+      const { pending } = await world.result(counting);
+      expect(attempts).toBe(2);
+      expect((await missing()).length).toBeLessThanOrEqual(pending);
+    },
+  );
 
   it('a page that signs out without a network waits only for that attempt', async () => {
     const { world, front } = await start(3);

@@ -192,9 +192,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const lanes = await publisher.keptLanes();
     // A page may open its rooms only to sign out, or a restored server may be back while it waits for its next attempt.
     const isEarly = this.#status.connection !== 'online' && lanes.length > 0;
-    const isResting = isEarly && this.#status.connection === 'offline';
-    const failedBefore = isResting ? this.#failedAttempts : undefined;
-    if (failedBefore !== undefined) this.resume();
+    let failedBefore: number | undefined;
     // A database can be restored while the connection lasts.
     const hasCalls = lanes.some((it) => it.hasCalls);
     let checksBefore: number | undefined;
@@ -203,6 +201,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
       await this.#verifying.until(() => {
         const { connection } = this.#status;
         const isOnline = connection === 'online';
+        // The present attempt may hang. A new tab can ask for another only when it has heard from the session.
+        if (!isOnline && failedBefore === undefined && this.#failedAttempts !== undefined) {
+          failedBefore = this.#failedAttempts;
+          this.resume();
+        }
         // A check lasts only as long as its connection.
         if (!isOnline) checksBefore = undefined;
         else if (hasCalls && checksBefore === undefined && this.#callChecks !== undefined) {
