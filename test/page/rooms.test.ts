@@ -89,6 +89,17 @@ async function expectVolatile(page: Page, room: string): Promise<void> {
   expect(await call(page, 'problems')).toEqual([]);
 }
 
+async function reloadWithFullStorage(page: Page): Promise<void> {
+  // Chromium grants space in advance, so a lower quota does not reach a database that was in use.
+  await page.addInitScript(`IDBObjectStore.prototype.put = new Proxy(IDBObjectStore.prototype.put, {
+    apply(put, store, values) {
+      if (store.name === 'tables') throw new DOMException('full', 'QuotaExceededError');
+      return put.apply(store, values);
+    },
+  })`);
+  await page.reload();
+}
+
 async function expectSignOut(page: Page): Promise<void> {
   await call(page, 'opened.flush');
   expect(await call(page, 'signOut')).toEqual({ isErased: true });
@@ -242,17 +253,22 @@ describe.each(IMPORTS)('a page with odradek/%s', (name) => {
     site.setOnline(false);
     await call(page, 'open', 'ann', `unsent-${name}`);
     await call(page, 'publish', 'unsent');
-    // Chromium grants space in advance, so a lower quota does not reach a database that was in use.
-    await page.addInitScript(`IDBObjectStore.prototype.put = new Proxy(IDBObjectStore.prototype.put, {
-      apply(put, store, values) {
-        if (store.name === 'tables') throw new DOMException('full', 'QuotaExceededError');
-        return put.apply(store, values);
-      },
-    })`);
-    await page.reload();
+    await reloadWithFullStorage(page);
     await call(page, 'open', 'ann', `unsent-${name}`);
     await status(page).toMatchObject(VOLATILE);
     expect(await call(page, 'signOut')).toEqual({ name: 'UnsentRecords', count: 1 });
+  });
+
+  it('tells that it has not checked the kept writes of a storage that was full at the start', async () => {
+    await using context = await patientContext(browser);
+    const page = await site.visit(context, name);
+    await call(page, 'open', 'ann', `unchecked-${name}`);
+    await call(page, 'publish', 'kept');
+    await call(page, 'opened.flush');
+    await reloadWithFullStorage(page);
+    await call(page, 'open', 'ann', `unchecked-${name}`);
+    await status(page).toMatchObject(VOLATILE);
+    expect(await call(page, 'signOut')).toEqual({ isErased: true, unchecked: 1 });
   });
 });
 

@@ -92,7 +92,8 @@ it.each(['RoomSession', 'RoomFront'] as const)('does not hang with a %s of 0.3.0
   const { world, page, front, written, comeBack } = await start(10, { [part]: earlier[part] });
   await comeBack();
   await world.result(front.flush());
-  if (part === 'RoomSession') await world.result(front.verifiedUnsent());
+  if (part === 'RoomSession')
+    expect((await world.result(front.verifiedUnsent())).unchecked).toBeGreaterThan(0);
   await world.until(() => written() === 10);
   await world.result(front.flush());
   expect(page.errors).toEqual([]);

@@ -66,6 +66,28 @@ describe.each(IMPORTS)('odradek/%s', (entry) => {
     expect([await roomDatabasesOf(tab), await call(tab, 'problems')]).toEqual([0, []]);
   });
 
+  it.each(['online', 'offline'])(
+    'checks the kept writes of the second store at a sign-out, or tells that it cannot: %s',
+    async (connection) => {
+      const room = `${entry}-kept-${connection}`;
+      await using context = await patientContext(browser);
+      await (await open(context, 'ann', room)).close();
+      const guest = await open(context, undefined, room);
+      await guest.evaluate(`app.publish('kept').then(() => app.opened.flush())`);
+      await guest.close();
+      site.setOnline(connection === 'online');
+      const tab = await open(context, 'ann', room);
+      await statusOf(tab).toMatchObject({ connection });
+      const asked: string[] = [];
+      tab.on('websocket', (socket) =>
+        socket.on('framesent', ({ payload }) => void asked.push(String(payload))),
+      );
+      const unchecked = connection === 'online' ? undefined : 1;
+      expect(await call(tab, 'signOut')).toEqual({ isErased: true, unchecked });
+      if (connection === 'online') await expect.poll(() => asked.join()).toContain('"verify"');
+    },
+  );
+
   it('hands a refused write of the second store to `onRefused`, at each start until it is discarded', async () => {
     const room = `${entry}-refused`;
     await using context = await patientContext(browser);

@@ -136,14 +136,23 @@ describe('an upload', () => {
     expect(server.counts.asked).toBe(asked);
   });
 
-  it('does not hold up a sign-out if the server gives no status', async () => {
+  it('counts for a sign-out if the server gives no status', async () => {
     await uploaded(10);
     server.onStatus = () => new Promise(() => {});
     ann.reconnect();
     const counted = ann.front.verifiedUnsent();
     await server.pass(6);
-    expect(await counted).toMatchObject({ pending: 0, unverified: 0 });
+    expect(await counted).toMatchObject({ pending: 0, unverified: 1 });
     expect(ann.errors).toMatchObject([{ errorName: 'Unavailable' }]);
+  });
+
+  it.each(['the network', 'the login'])('is unchecked at a sign-out without %s', async (lack) => {
+    await uploaded(10);
+    server.onStatus = () => Promise.reject(new HttpFailure(401, 'the session has ended'));
+    if (lack === 'the network') ann.setOnline(false);
+    else ann.reconnect();
+    const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
+    expect(counted).toEqual({ pending: 0, refused: 0, unverified: 0, unchecked: 1 });
   });
 
   it('lets a sign-out count a write that is made during its check', async () => {

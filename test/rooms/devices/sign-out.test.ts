@@ -51,3 +51,23 @@ it('counts the rooms that it cannot verify after a loss', async () => {
   });
   expect(await rooms.signOut({ discardUnsent: 3 })).toEqual({ isErased: true });
 });
+
+it('deletes the data offline, and tells how many rooms it has not checked', async () => {
+  const url = `${stage.site.url}?token=${tokenOf('ann')}`;
+  const options = { name: 'app', url, user: 'ann', storage: fileStorage(stage.folder()) };
+  const { openRooms } = options.storage as unknown as RoomsOpener;
+  const direct = await dialerInNode(url, {});
+  const first = await openRooms(options, () => direct());
+  for (const value of ['a', 'b'])
+    await first.room(`team/ann+${value}`).publish('messages', { value });
+  await first.flush();
+  await first.close();
+
+  const errors: unknown[] = [];
+  const onError = (error: unknown): void => void errors.push(error);
+  const rooms = await openRooms({ ...options, onError }, () =>
+    Promise.reject(new Error('offline')),
+  );
+  expect([await rooms.signOut(), errors]).toEqual([{ isErased: true, unchecked: 2 }, []]);
+  expect(rooms.getSnapshot().problems).toContainEqual(expect.stringContaining('2 rooms'));
+});

@@ -289,6 +289,14 @@ export type ToSession =
  */
 export type Unverified = 'newest' | 'lost' | 'older' | undefined;
 
+/** The numbers of rooms whose kept writes the server has not confirmed on this connection. */
+export interface CheckProgress {
+  /** The session waits for these answers. */
+  readonly due: number;
+  /** It has given up on these, for example because the server lacks their topic. */
+  readonly skipped: number;
+}
+
 export interface WritesChange {
   readonly type: 'writes';
   readonly isFirst: boolean;
@@ -324,6 +332,8 @@ export type ToFront =
       readonly unverified?: Unverified;
       /** If a loss is known, the number of rooms that are not verified, also while the session is offline. */
       readonly roomsAtRisk?: number | undefined;
+      /** Only while the session is online with a server that verifies. It is kept up to date after `verify` for all rooms. */
+      readonly check?: CheckProgress | undefined;
       /** How many messages `verify calls` the session has taken. Their rooms count in `unverified` from then on. */
       readonly callChecks?: number | undefined;
       /** How many connections of the session, or attempts at one, have failed. */

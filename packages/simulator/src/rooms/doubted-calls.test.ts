@@ -98,11 +98,11 @@ describe('a sign-out', () => {
     expect(page.sent.slice(sent)).toEqual([]);
   });
 
-  it('goes on if the database cannot tell, and holds up no other write', async () => {
+  it('counts the room if the database cannot tell, and holds up no other write', async () => {
     const { world, database, front, room, commit } = await start();
     await commit('kept');
     database.isDown = true;
-    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unverified: 1 });
     const plain = await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
     expect(await world.result(plain.settled())).toMatchObject({ state: 'sent' });
   });

@@ -9,6 +9,20 @@ import { startClient } from '../workload/client-host.ts';
 
 const roomOf = (number: number): string => `team/${number}`;
 
+const askAboutUnservedTopic =
+  (room: string): ClientPage['onConnection'] =>
+  (connection) => {
+    const send = connection.send.bind(connection);
+    connection.send = (chunks) =>
+      send(
+        chunks.map((chunk) => {
+          const text = Buffer.from(chunk).toString('latin1');
+          const lane = `"room":"${room}","topic":"messages"`;
+          return Buffer.from(text.replace(lane, lane.replace('messages', 'unserved')), 'latin1');
+        }),
+      );
+  };
+
 /** Ann is offline, and has one kept write in each room. The backup has those of the first `intact` rooms. */
 async function start(count: number, intact = 0) {
   const { world, rules } = await startTestWorld();
@@ -261,17 +275,7 @@ describe('after a restore', () => {
 
   it('`flush` finds the loss if the server lacks the topic of the newest write', async () => {
     const { world, page, front, comeBack, missing } = await start(20);
-    page.onConnection = (connection) => {
-      const send = connection.send.bind(connection);
-      connection.send = (chunks) =>
-        send(
-          chunks.map((chunk) => {
-            const text = Buffer.from(chunk).toString('latin1');
-            const lane = `"room":"${roomOf(19)}","topic":"messages"`;
-            return Buffer.from(text.replace(lane, lane.replace('messages', 'unserved')), 'latin1');
-          }),
-        );
-    };
+    page.onConnection = askAboutUnservedTopic(roomOf(19));
     await comeBack();
     await world.result(front.flush());
     expect(await missing()).toEqual([roomOf(19)]);
@@ -431,7 +435,8 @@ describe('without a loss', () => {
     const { world, front, rooms, comeBack, sent } = await start(100, 100);
     for (const expected of [[], rooms]) {
       const startMs = world.scheduler.nowMs;
-      expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+      const unchecked = expected === rooms ? undefined : 100;
+      expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked });
       expect(world.scheduler.nowMs - startMs).toBeLessThan(500);
       expect(sent('verify').sort()).toEqual([...expected].sort());
       await comeBack();
@@ -460,11 +465,46 @@ describe('without a loss', () => {
     expect(isFlushed).toBe(true);
   });
 
-  it('a sign-out goes on if the server does not answer', async () => {
-    const { world, front, comeBack, answerOnly } = await start(3, 3);
+  it.each([0, 1, 2])(
+    'a sign-out counts the other rooms if the server answers about %i of 3',
+    async (answers) => {
+      const { world, front, comeBack, answerOnly } = await start(3, 3);
+      answerOnly(answers);
+      await comeBack();
+      const unverified = 3 - answers;
+      expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unverified });
+    },
+  );
+
+  it('a sign-out goes on, with the number of unchecked rooms, if no attempt to connect ends', async () => {
+    const { world, page, front } = await start(3, 3);
+    page.crash();
+    await page.lead({ dial: () => new Promise(() => {}) });
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the connection ends during the check', async () => {
+    const { world, page, front, comeBack, answerOnly } = await start(3, 3);
     answerOnly(0);
     await comeBack();
-    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    const counting = front.verifiedUnsent();
+    await world.wait(1_000);
+    page.setOffline(true);
+    expect(await world.result(counting)).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the server is too old to verify', async () => {
+    const { world, page, front, comeBack } = await start(3, 3);
+    page.hiddenFields = ['verifies'];
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the server lacks the topic of a room', async () => {
+    const { world, page, front, comeBack } = await start(3, 3);
+    page.onConnection = askAboutUnservedTopic(roomOf(1));
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 1 });
   });
 });
 
@@ -475,10 +515,13 @@ it('a tab does not wait for a session that tells nothing of its verification', a
   expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 30 });
   const asOfEarlierRelease = (message: ToFront): ToFront =>
     message.type === 'status'
-      ? { ...message, unverified: undefined, roomsAtRisk: undefined }
+      ? { ...message, unverified: undefined, roomsAtRisk: undefined, check: undefined }
       : message;
   const sessionEnd = page.session!.attach((all) => frontEnd.receive(all.map(asOfEarlierRelease)));
   const frontEnd: ReturnType<RoomFront['attach']> = front.attach(sessionEnd.receive);
   await world.result(front.flush());
-  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 0 });
+  expect(await world.result(front.verifiedUnsent())).toMatchObject({
+    unverified: 0,
+    unchecked: 30,
+  });
 });

@@ -83,7 +83,7 @@ function check(options: OpenRoomsOptions): void {
 /** @param outbox - the storage with the writes, unless the code for files has verified the files */
 async function countFiles(files: AdapterFiles, outbox?: RoomStorage): Promise<Unsent[]> {
   if (!(await files.exists())) return [];
-  const doubted = outbox && (await hasResentWrites(outbox)) ? [await countDoubtedFiles(files)] : [];
+  const doubted = outbox ? [await countDoubtedFiles(files, await hasResentWrites(outbox))] : [];
   return [...doubted, await countUnsentFiles(files)];
 }
 

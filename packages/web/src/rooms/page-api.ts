@@ -80,7 +80,7 @@ export interface PageSnapshot extends RoomsSnapshot {
    * - `otherUser`: another user has signed in. The data waits for its user. Open again for the new user.
    */
   readonly closed: ClosedReason | undefined;
-  /** `storageProblem`, the latest losses of data, and why the rooms are `closed`, as texts. */
+  /** `storageProblem`, the latest losses of data, what a sign-out has deleted unchecked, and why the rooms are `closed`, as texts. */
   readonly problems: readonly string[];
 }
 
@@ -95,10 +95,11 @@ export interface Rooms
   /**
    * Closes the rooms in all tabs, and deletes all that is stored under this name for this user. It also works offline.
    * It does not count the records in the outbox of an `openBus` with `upstream`: sign out with that bus.
-   * While online or connecting, it first waits up to 5 seconds for the server to confirm that no restore has lost an accepted write.
+   * It first waits up to 5 seconds for the server to confirm that no restore has lost an accepted write. If it cannot ask, the
+   * result has `unchecked`.
    *
-   * @throws UnsentRecords when more writes are pending or refused than `discardUnsent` allows. A room that the client has
-   * not checked since it has learned of a restore counts as one. Nothing has changed then.
+   * @throws UnsentRecords when more writes are pending or refused than `discardUnsent` allows. A room counts as one if a
+   * connected server has not answered about it, or if it is unchecked since a known restore. Nothing has changed then.
    */
   signOut(options?: SignOutOptions): Promise<SignedOut>;
   /** Other tabs continue. Pending writes are sent by one of them, or after the next start. */

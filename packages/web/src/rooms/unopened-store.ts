@@ -27,8 +27,9 @@ export const countFilesOf = async (storageName: string): Promise<Unsent[]> =>
 
 /** Counts the rooms with cached files that a restore may have lost. */
 export async function countDoubtedFilesOf(storageName: string): Promise<Unsent[]> {
-  if (!(await readIn(roomDatabaseOf(storageName), hasResentWrites))) return [];
-  return [(await readIn(fileDatabaseOf(storageName), countDoubtedFiles)) ?? []].flat();
+  const hasResent = !!(await readIn(roomDatabaseOf(storageName), hasResentWrites));
+  const count = (files: RoomStorage): Promise<Unsent> => countDoubtedFiles(files, hasResent);
+  return [(await readIn(fileDatabaseOf(storageName), count)) ?? []].flat();
 }
 
 export const countRoomsOf = async (storageName: string): Promise<Unsent[]> => [

@@ -5,6 +5,8 @@ export interface Unsent {
   readonly refused: number;
   /** As in `UnsentRecords`. */
   readonly unverified?: number;
+  /** As in `SignedOut`. */
+  readonly unchecked?: number;
 }
 
 /** The rooms, the broker, or the user's further stores. */

@@ -167,9 +167,13 @@ export class FurtherStores implements DataPart {
     const { storageName } = further.store;
     const counts = await (this.#clients.get(storageName)?.unsent() ??
       this.#host.count(storageName));
-    if (counts) return counts;
-    const client = await this.#host.open(further);
-    return client.unsent().finally(() => client.close());
+    const hasUnchecked = counts?.some((it) => it.unchecked) && !this.#clients.has(storageName);
+    if (counts && !hasUnchecked) return counts;
+    // Only a client can ask the server about kept writes. Without one they stay unchecked, which does not prevent a sign-out.
+    const client = await this.#host.open(further).catch((error: unknown) => {
+      if (!counts) throw error;
+    });
+    return client ? client.unsent().finally(() => client.close()) : counts!;
   }
 
   async #closeIfEmpty(storageName: string): Promise<void> {

@@ -24,6 +24,12 @@ export interface SignedOut {
    * It is deleted when that tab continues, or by the next `openBus` after the tab was closed.
    */
   readonly isErased: boolean;
+  /**
+   * The number of rooms whose accepted writes or uploaded files were deleted although no server could be asked about them, as
+   * when the device is offline. They are lost only if a restore has taken them from the server. It is absent if there are none,
+   * and with `discardUnsent: true`.
+   */
+  readonly unchecked?: number;
 }
 
 /** `signOut` has changed nothing, because it would delete records that the server does not have. */
@@ -35,8 +41,8 @@ export class UnsentRecords extends ClientError {
   /** The number of records and files that the server has refused, and that were neither sent again nor discarded. */
   readonly refused: number;
   /**
-   * After a restore of the server, the number of rooms in which the client has not yet found out which of its writes or files
-   * are lost. Each may have several. It is 0 unless the client knows of a loss.
+   * The number of rooms in which the client has not found out whether a restore has lost some of its writes or files. It is 0
+   * unless the client knows of a loss, or the server is connected and has not answered in time.
    */
   readonly unverified: number;
   /** The sum of `pending`, `refused` and `unverified`. */
@@ -46,7 +52,9 @@ export class UnsentRecords extends ClientError {
     { pending, refused }: { readonly pending: number; readonly refused: number },
     unverified = 0,
   ) {
-    const rooms = unverified ? `, ${unverified} rooms not checked since a restore` : '';
+    const rooms = unverified
+      ? `, ${unverified} rooms not checked since a restore or a reconnect`
+      : '';
     const failing = unverified ? ' look in `onError` for rooms that cannot be checked,' : '';
     super(
       `signing out would delete records that the server does not have (${pending} pending, ${refused} refused${rooms}): wait for \`flush\`,${failing} discard unused files, or pass \`discardUnsent\``,

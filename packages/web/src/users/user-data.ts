@@ -66,6 +66,8 @@ export class UserData {
   #onFurther!: (further: FurtherStores) => void;
   readonly whenFurther = new Promise<FurtherStores>((resolve) => (this.#onFurther = resolve));
   #hasLeftovers = false;
+  /** As in the result of this tab's sign-out. */
+  #unchecked = 0;
   #erasing: Promise<SignedOut> | undefined;
 
   constructor(guard: UserGuard) {
@@ -113,6 +115,11 @@ export class UserData {
     return [
       ...(lockout ? [lockout.message] : ofParts),
       ...(this.#hasLeftovers ? [NOT_ERASED] : []),
+      ...(this.#unchecked
+        ? [
+            `the data of ${this.#unchecked} rooms was deleted without a check that the server has it`,
+          ]
+        : []),
     ];
   }
 
@@ -121,26 +128,31 @@ export class UserData {
     const { discardUnsent = 0 } = options;
     const { guard } = this;
     const { register } = guard.options;
+    let unchecked = 0;
     if (discardUnsent !== true && guard.lockout === undefined)
-      await this.#assertUnsentAtMost(Number(discardUnsent)).catch((error: unknown) => {
+      unchecked = await this.#assertUnsentAtMost(Number(discardUnsent)).catch((error: unknown) => {
         // Another tab has signed out meanwhile, or another user has come.
         if (guard.lockout === undefined) throw error;
+        return 0;
       });
     if (guard.lockout?.reason === 'otherUser') throw new ClientClosed(guard.lockout.message);
     // A sign-out that only this tab knows of would leave the data of earlier visits.
     if (register.failure && !register.isElsewhere && (await hasDatabase())) throw register.failure;
     register.mayBeVolatile = false;
     await guard.signOut();
-    return this.#erase();
+    this.#unchecked ||= unchecked;
+    return { ...(await this.#erase()), ...(unchecked > 0 && { unchecked }) };
   }
 
-  async #assertUnsentAtMost(count: number): Promise<void> {
+  /** Resolves with the number of unchecked rooms. */
+  async #assertUnsentAtMost(count: number): Promise<number> {
     const counts = await this.unsent();
     const sum = (field: keyof Unsent): number =>
       counts.reduce((total, each) => total + (each[field] ?? 0), 0);
     const records = { pending: sum('pending'), refused: sum('refused') };
     const unsent = new UnsentRecords(records, sum('unverified'));
     if (unsent.count > 0 && !(unsent.count <= count)) throw unsent;
+    return sum('unchecked');
   }
 
   async #stop(): Promise<void> {

@@ -26,7 +26,7 @@ import {
 } from './failures.ts';
 import { isUnsent, type Entry, type RoomFile } from './format.ts';
 import { RecentChanges, doubtedIn, referredIn, writtenIn } from './hints.ts';
-import { countEntries, type FilesPart, type UnsentFiles } from './hook.ts';
+import { countEntries, type DoubtedFiles, type FilesPart, type UnsentFiles } from './hook.ts';
 import { Job } from './job.ts';
 import { LossCheck } from './loss-check.ts';
 import type { BlobLike, FilePorts, News, TabListener, Tabs } from './ports.ts';
@@ -192,7 +192,7 @@ export class DeviceFiles implements FilesPart {
     this.#drafts.reportAwaited(awaited!);
   }
 
-  verify(): Promise<number> {
+  verify(): Promise<DoubtedFiles> {
     return this.#lossCheck.verify();
   }
 

@@ -37,7 +37,7 @@ export interface Entry extends RoomFile {
   /** Whether the cache must not evict it. */
   readonly isKept: boolean;
   readonly failure?: Failure | undefined;
-  /** Whether a draft has been in another state, so that a record has referred to it. */
+  /** Whether a draft has been in another state, so that a record has referred to it. A download lacks the field. */
   readonly hadRecord?: boolean;
   /** Whether the bytes are stored but not shown, because the server denies the file and a restore may be the cause. */
   readonly isWithheld?: boolean;

@@ -1,8 +1,10 @@
 /** All that the rest of the client knows about files. Every page downloads this module, and none of the others in this folder. */
 import type { Random } from '@odradek/ports';
+import type { Unsent } from '../front/publisher.ts';
 import type { ToFront } from '../link.ts';
 import { countRooms, readHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
+import type { Entry } from './format.ts';
 
 /** Where a client sends and stores its files. Without `storageName` and `storage`, they stay in memory. */
 export interface FileHome {
@@ -26,6 +28,8 @@ export interface UnsentFiles {
   readonly refused: number;
 }
 
+export type DoubtedFiles = Pick<Unsent, 'unverified' | 'unchecked'>;
+
 /** The files of a client, as its front sees them. */
 export interface FilesPart {
   /** Gets each message of the session before the front applies it. */
@@ -33,11 +37,8 @@ export interface FilesPart {
   /** The outbox has met a full quota. */
   makeSpace(): void;
   flush(): Promise<void>;
-  /**
-   * Queues the user's files that a restore has lost, and gives up after some seconds. If a loss of writes is known, it
-   * resolves with the number of rooms whose files the server has not confirmed.
-   */
-  verify(): Promise<number>;
+  /** Queues the user's files that a restore has lost, and gives up after some seconds. Counts the rooms that are left in doubt. */
+  verify(): Promise<DoubtedFiles>;
   /** It also works after `close`. */
   unsent(): UnsentFiles;
   close(): void;
@@ -70,12 +71,18 @@ export async function countUnsentFiles(storage: RoomStorage): Promise<UnsentFile
 export const hasResentWrites = async (outbox: RoomStorage): Promise<boolean> =>
   !!(await outbox.transact('read', readHead))?.resent;
 
-/** Stands in for `verify` where the code for files does not run, if `hasResentWrites`. It cannot tell whose the files are. */
-export async function countDoubtedFiles(
-  storage: RoomStorage,
-): Promise<UnsentFiles & { readonly unverified: number }> {
-  const cached = (await storage.transact('read', (it) => it.list(CACHED))) as [];
-  return { pending: 0, refused: 0, unverified: countRooms(cached) };
+/**
+ * Stands in for `verify` where the code for files does not run. It cannot tell whose the files are. So it counts all after a
+ * known loss, and otherwise those that were attached here.
+ *
+ * @param hasResent - the result of `hasResentWrites`
+ */
+export async function countDoubtedFiles(storage: RoomStorage, hasResent: boolean): Promise<Unsent> {
+  const cached = (await storage.transact('read', (it) => it.list(CACHED))) as Entry[];
+  const doubted = hasResent
+    ? { unverified: countRooms(cached) }
+    : { unchecked: countRooms(cached.filter((it) => it.hadRecord !== undefined)) };
+  return { pending: 0, refused: 0, ...doubted };
 }
 
 export function countEntries(entries: readonly { readonly state: string }[]): UnsentFiles {

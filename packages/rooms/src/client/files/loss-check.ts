@@ -10,7 +10,8 @@ import type { ToFront } from '../link.ts';
 import { countRooms, readHead, writeHead } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { FilesContext } from './context.ts';
-import { hasResentWrites } from './hook.ts';
+import { statusOf } from './failures.ts';
+import { hasResentWrites, type DoubtedFiles } from './hook.ts';
 import { Job } from './job.ts';
 import type { Review } from './review.ts';
 
@@ -44,30 +45,37 @@ export class LossCheck {
   }
 
   /** As in `FilesPart`. */
-  async verify(): Promise<number> {
-    const { catalog, clock, outbox, report } = this.#context;
+  async verify(): Promise<DoubtedFiles> {
+    const { catalog, clock, outbox, report, isOnline } = this.#context;
     const signal = new AbortSource();
     const timer = new Timer(clock);
     const overdue = new Promise<never>((_, reject) => {
       timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
     });
-    const ask = async (): Promise<void> => {
+    /** Resolves with whether the server has answered. */
+    const ask = async (): Promise<boolean> => {
       await catalog.loaded();
       await this.#settle(signal);
+      if (!isOnline()) return false;
       await this.#review.confirmOwn(signal);
+      return true;
     };
+    let doubt: keyof DoubtedFiles | undefined;
     try {
-      await Promise.race([ask(), overdue]);
+      if (!(await Promise.race([ask(), overdue]))) doubt = 'unchecked';
     } catch (error) {
       signal.abort(error);
+      // Many apps end the login before they sign out, and that is no sign of a restore.
+      doubt = isOnline() && statusOf(error) !== 401 ? 'unverified' : 'unchecked';
       const reason = `it is unknown whether the server still has the user's files: ${messageOf(error)}`;
       report(new RoomError({ errorName: 'Unavailable', reason }));
     } finally {
       timer.clear();
     }
-    if (!(await hasResentWrites(outbox))) return 0;
+    if (await hasResentWrites(outbox)) doubt = 'unverified';
+    if (doubt === undefined) return {};
     await catalog.reload();
-    return countRooms(this.#review.unconfirmedOwn());
+    return { [doubt]: countRooms(this.#review.unconfirmedOwn()) };
   }
 
   async #look(signal: AbortSignalLike): Promise<number | undefined> {

@@ -8,7 +8,6 @@ import { LACKS_NEWER, RoomError } from '../errors.ts';
 import type { FileHome, FilesHook } from '../files/hook.ts';
 import type { LinkEnd, ToFront, ToSession } from '../link.ts';
 import type { AnyTopic } from './messages.ts';
-import { Timer } from '../timer.ts';
 import { OutboxMirror } from './outbox-mirror.ts';
 import { Publisher } from './publisher.ts';
 import type { PublisherOptions } from './publisher.ts';
@@ -16,9 +15,9 @@ import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
 import { ShownOffsets } from './shown-offsets.ts';
+import { SignOutCheck } from './sign-out-check.ts';
 import { Versions } from './versions.ts';
 import { Wants } from './wants.ts';
-import { Waiting } from './waiting.ts';
 import { WeakValues } from './weak-values.ts';
 import type { Table } from '../../queries/api.ts';
 
@@ -27,9 +26,6 @@ export interface FrontOptions extends PublisherOptions {
   readonly onError: (error: unknown) => void;
   readonly files?: FileHome | undefined;
 }
-
-/** A sign-out waits at most so long for the verification of the kept writes. */
-const VERIFY_MS = 5_000;
 
 export class RoomFront implements Store<RoomsSnapshot> {
   /** The topics of the app, if a server has named them. */
@@ -48,12 +44,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
   };
   #patterns: string | undefined;
   readonly #versions: Versions;
-  readonly #verifying = new Waiting();
-  /** Undefined until a session has told it. */
-  #roomsAtRisk: number | undefined;
-  /** As in the session's status. */
-  #callChecks: number | undefined;
-  #failedAttempts: number | undefined;
+  readonly #signOutCheck: SignOutCheck;
   /** Why the page is outdated, by the table or index that the server lacks. Newer records have further names (versions.ts). */
   readonly #outdated = new Map<string, string>();
   #snapshot: RoomsSnapshot;
@@ -118,6 +109,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       isClosed: () => this.#status.connection === 'closed',
       topicOf: (topic) => this.#topicOf(topic as AnyTopic | string),
     };
+    this.#signOutCheck = new SignOutCheck(this.#context);
     this.#snapshot = { ...this.#status, ...mirror.counts(), outdated: undefined };
   }
 
@@ -180,55 +172,9 @@ export class RoomFront implements Store<RoomsSnapshot> {
     return this.#context.publisher.flush(options);
   }
 
-  /**
-   * Counts what a sign-out would delete, after the session has verified the kept writes. If a loss is known, `unverified` is
-   * the number of rooms whose writes or files it could not verify in time.
-   */
-  async verifiedUnsent(): Promise<Record<'pending' | 'refused' | 'unverified', number>> {
-    const { clock, mirror, wants, publisher } = this.#context;
-    const timer = new Timer(clock);
-    // If the code for files starts later, the caller counts them.
-    const files = this.files.part;
-    const lanes = await publisher.keptLanes();
-    // A page may open its rooms only to sign out, or a restored server may be back while it waits for its next attempt.
-    const isEarly = this.#status.connection !== 'online' && lanes.length > 0;
-    let failedBefore: number | undefined;
-    // A database can be restored while the connection lasts.
-    const hasCalls = lanes.some((it) => it.hasCalls);
-    let checksBefore: number | undefined;
-    if (isEarly || hasCalls || mirror.unverified) {
-      timer.set(VERIFY_MS, () => this.#verifying.check());
-      await this.#verifying.until(() => {
-        const { connection } = this.#status;
-        const isOnline = connection === 'online';
-        // The present attempt may hang. A new tab can ask for another only when it has heard from the session.
-        if (!isOnline && failedBefore === undefined && this.#failedAttempts !== undefined) {
-          failedBefore = this.#failedAttempts;
-          this.resume();
-        }
-        // A check lasts only as long as its connection.
-        if (!isOnline) checksBefore = undefined;
-        else if (hasCalls && checksBefore === undefined && this.#callChecks !== undefined) {
-          checksBefore = this.#callChecks;
-          wants.send({ type: 'verify calls' });
-        }
-        const isUnheard = checksBefore !== undefined && checksBefore === this.#callChecks;
-        const asks = isOnline && (isUnheard || mirror.unverified);
-        if (asks) wants.send({ type: 'verify', isForAll: true });
-        const isRetrying =
-          connection === 'offline' &&
-          failedBefore !== undefined &&
-          failedBefore === this.#failedAttempts;
-        // Another tab may be taking the lead.
-        return !timer.isSet || !(asks || isRetrying || connection === 'connecting') || undefined;
-      });
-      timer.clear();
-    }
-    const withFiles = (await files?.verify()) ?? 0;
-    const told = this.#roomsAtRisk;
-    const stored = await publisher.unsent();
-    // A room may be in doubt for both reasons.
-    return { ...stored, unverified: Math.max(withFiles, told ?? stored.unverified ?? 0) };
+  /** Counts what a sign-out would delete, after the session has verified the kept writes. */
+  verifiedUnsent(): ReturnType<SignOutCheck['count']> {
+    return this.#signOutCheck.count();
   }
 
   get outbox(): Pick<Publisher, 'unsent' | 'adopt'> {
@@ -248,7 +194,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     const { publisher, refusals, mirror } = this.#context;
     this.#status = { ...this.#status, connection: 'closed', transport: undefined };
     refusals.close();
-    this.#verifying.check();
+    this.#signOutCheck.hear();
     this.#versions.noteTried();
     for (const room of this.#rooms.values()) room.leave();
     this.files.part?.close();
@@ -267,7 +213,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     if (mirror.unverified === 'newest') mirror.setUnverified('older');
     if (this.#status.connection !== 'online') return;
     this.#status = { ...this.#status, connection: 'connecting' };
-    this.#verifying.check();
+    this.#signOutCheck.hear();
     this.#changed();
   }
 
@@ -282,11 +228,8 @@ export class RoomFront implements Store<RoomsSnapshot> {
         for (const topic of this.#describedTopics.values()) this.#reportIfAhead(topic);
         if (this.#closing === undefined) this.#status = message.status;
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
-        this.#roomsAtRisk = message.roomsAtRisk ?? 0;
-        this.#callChecks = message.callChecks;
-        this.#failedAttempts = message.failedAttempts;
         this.#context.mirror.setUnverified(message.unverified);
-        this.#verifying.check();
+        this.#signOutCheck.hear(message);
         return this.#changed();
       case 'writes':
         return this.#context.mirror.apply(message);

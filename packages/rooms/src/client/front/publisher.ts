@@ -201,7 +201,8 @@ export class Publisher {
   /** Counts in the storage, so the result includes what any tab has stored so far. */
   async unsent(): Promise<Unsent> {
     await this.#last;
-    return countUnsent(this.#options.storage);
+    const { unchecked: _, ...unsent } = await countUnsent(this.#options.storage);
+    return unsent;
   }
 
   /** Those with accepted writes that a restore could lose. */
@@ -418,20 +419,23 @@ export class Publisher {
   }
 }
 
-interface Unsent {
+/** What a sign-out would delete. */
+export interface Unsent {
   readonly pending: number;
   readonly refused: number;
-  /** Only if a loss is known: the rooms with kept writes. */
+  /** The rooms that are not checked although a loss is known, or although a connected server was asked. */
   readonly unverified?: number;
+  /** The rooms that nobody could be asked about. Nothing points to a loss there. */
+  readonly unchecked?: number;
 }
 
+/** For a storage whose kept writes nobody verifies. */
 export const countUnsent = (storage: RoomStorage): Promise<Unsent> =>
   storage
     .transact('read', async (transaction): Promise<Unsent> => {
       const { pending = 0, refused = 0, hasLoss } = (await readHead(transaction)) ?? {};
-      if (!hasLoss) return { pending, refused };
-      const unverified = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
-      return { pending, refused, unverified };
+      const rooms = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
+      return { pending, refused, [hasLoss ? 'unverified' : 'unchecked']: rooms };
     })
     .catch(storageFailed);
 

@@ -7,7 +7,7 @@
 import { messageOf } from '@odradek/client/client-errors';
 import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
-import type { Unverified } from '../link.ts';
+import type { CheckProgress, Unverified } from '../link.ts';
 import { countRooms, laneKeyOf, type KeptLane } from '../storage/format.ts';
 import { afterDenial, isVoided } from '../storage/kept-writes.ts';
 import { Timer, retryMs } from '../timer.ts';
@@ -34,7 +34,7 @@ type RecoveryContext = Pick<
   'clock' | 'random' | 'server' | 'outbox' | 'sender' | 'report'
 > & {
   isOpen(room: string): boolean;
-  /** `unverified` or `roomsAtRisk` has changed. */
+  /** What the session's status tells of the verification has changed. */
   onChange(): void;
 };
 type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'> & {
@@ -56,6 +56,8 @@ interface Round {
   readonly postponed: Set<string>;
   /** The rooms whose databases have to be asked about the kept calls, even if the server knows of no restart. */
   readonly withCalls: Set<string>;
+  /** The rooms that have got no verdict, and whose writes need not wait for one. */
+  readonly skipped: Set<string>;
   /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */
   dueBefore?: number;
   isLastCall?: boolean;
@@ -118,6 +120,14 @@ export class Recovery {
     return round.due.size > 0 ? 'older' : undefined;
   }
 
+  get progress(): CheckProgress | undefined {
+    const { server, outbox } = this.#context;
+    if (!server.welcome?.verifies) return undefined;
+    if (!this.#round) return { due: countRooms(outbox.lanes.values()), skipped: 0 };
+    const { due, skipped } = this.#round;
+    return { due: due.size, skipped: [...skipped].filter((room) => !due.has(room)).length };
+  }
+
   start(): void {
     const { server } = this.#context;
     if (server.welcome!.verifies !== true) {
@@ -133,6 +143,7 @@ export class Recovery {
       failed: new Map(),
       postponed: new Set(),
       withCalls: new Set(),
+      skipped: new Set(),
       probes: new Map(),
       failures: 0,
     };
@@ -154,6 +165,7 @@ export class Recovery {
     for (const { room, newest } of lanes) add(room, newest[0]);
     for (const room of outbox.unsavedRooms()) add(room, Infinity);
     round.probes = probes;
+    round.skipped.clear();
     round.isLastCall = false;
     this.#probing.set(PROBE_MS, () => {
       probes.clear();
@@ -172,6 +184,7 @@ export class Recovery {
     const round = this.#round;
     if (!round?.due.size) return;
     round.isHurried ||= isForAll;
+    this.#tell();
     const probe = probeOf(round);
     if (probe !== undefined) round.urgent.add(probe);
     this.proceed();
@@ -184,9 +197,13 @@ export class Recovery {
       if (hasCalls) {
         this.#round?.due.add(room);
         this.#round?.withCalls.add(room);
+        this.#round?.skipped.delete(room);
       }
     // If the user stays, a database that is down must not hold up the other writes of these rooms.
-    this.#doubting.set(PROBE_MS, () => this.#round?.withCalls.clear());
+    this.#doubting.set(PROBE_MS, () => {
+      for (const room of this.#round?.withCalls ?? []) this.#round!.skipped.add(room);
+      this.#round?.withCalls.clear();
+    });
     this.#tell();
     this.hurry(true);
   }
@@ -272,7 +289,9 @@ export class Recovery {
   }
 
   get #news(): string {
-    return `${this.unverified}${this.roomsAtRisk} ${this.callChecks}`;
+    // Only a sign-out needs to hear of each room.
+    const due = this.#round?.isHurried && this.#round.due.size;
+    return `${this.unverified}${this.roomsAtRisk} ${this.callChecks} ${due || 0}`;
   }
 
   #tell(): void {
@@ -372,6 +391,7 @@ export class Recovery {
     const isOutOfTurn = this.roomsAtRisk === 0 && round.due.size > 1;
     const first = await this.#ask(round, lane, [lane.newest]);
     const { restartedMs = -1, voidUpToMs = -1 } = first;
+    if (first.isUnknown) round.skipped.add(lane.room);
     const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
     const calls = isInDoubt || asksCalls ? await this.#callsOf(lane) : undefined;
     const lostCalls = calls && (await this.#lostAmong(round, lane, calls));

@@ -336,6 +336,7 @@ export class RoomSession {
       lacksToken,
       unverified: this.#recovery.unverified,
       roomsAtRisk: this.#recovery.roomsAtRisk,
+      check: this.#recovery.progress,
       callChecks: this.#recovery.callChecks,
       failedAttempts,
     };
