@@ -43,6 +43,46 @@ describe.each(['a denial that has ended', 'a denial that lasts', 'a lack of spac
   },
 );
 
+describe('a call whose room the page has forgotten', () => {
+  async function startWithForgotten() {
+    const stage = await start();
+    const { world, page, commit } = stage;
+    const call = await commit('forgotten');
+    page.crash();
+    // This is the stored format of a page that has written in over 1,000 rooms.
+    await page.storage.transact('strict', async (transaction) => {
+      const [{ room, topic, newest, keptAtMs }] = (await transaction.list('kept lanes')) as [
+        { room: string; topic: string; newest: unknown; keptAtMs: number },
+      ];
+      for (const table of ['kept', 'kept head', 'kept lanes']) transaction.clear(table);
+      transaction.put('last receipts', 0, [
+        { room, topic, receipt: newest, isCall: true, keptAtMs },
+      ]);
+    });
+    await page.lead();
+    await world.wait(5_000);
+    return { ...stage, call };
+  }
+
+  it('is reported once if the database has lost it, and not before', async () => {
+    const { database, page, call, restart } = await startWithForgotten();
+    await restart();
+    expect(page.errors).toEqual([]);
+    database.calls.delete(call);
+    await restart();
+    await restart();
+    expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+  });
+
+  it('is asked about at a sign-out', async () => {
+    const { world, database, page, front, call, restartUnseen } = await startWithForgotten();
+    database.calls.delete(call);
+    restartUnseen();
+    await world.result(front.verifiedUnsent());
+    expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
+  });
+});
+
 describe('a sign-out', () => {
   it.each([false, true])(
     'counts a lost call before a bridge has noted the restore (after a restart: %s)',

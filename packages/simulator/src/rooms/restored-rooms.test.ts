@@ -419,6 +419,59 @@ describe('after a restore', () => {
   });
 });
 
+describe('with more than 1,000 rooms', () => {
+  /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
+  async function startWithForgotten(intact: number) {
+    const { world } = await startTestWorld();
+    const page = new ClientPage(world, 'ann');
+    const front = page.front();
+    const write = (from: number, to: number): Promise<void> => {
+      for (const n of numbers(to).slice(from))
+        void front.room(roomOf(n)).publish(messages, { value: 'x' });
+      return world.result(front.flush());
+    };
+    await page.lead();
+    await write(0, intact);
+    const restore = await backUp(world);
+    for (let n = intact; n < 5; n++) await write(n, n + 1);
+    await write(Math.max(5, intact), 1005);
+    const { bytes } = (await page.storage.transact('read', (it) => it.get('kept head', 0))) as {
+      bytes: number;
+    };
+    page.crash();
+    await page.lead({ copyBytes: 4 * bytes });
+    await write(1005, 1010);
+    page.setOffline(true);
+    await restore();
+    async function reconnect(): Promise<unknown> {
+      page.crash();
+      page.setOffline(false);
+      await page.lead();
+      await world.wait(150_000);
+      page.setOffline(true);
+      return page.errors.splice(0);
+    }
+    return { world, page, front, reconnect };
+  }
+
+  it('the loss of a forgotten write is reported once', async () => {
+    const { reconnect } = await startWithForgotten(3);
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room: roomOf(4) }]);
+    expect(await reconnect()).toEqual([]);
+  });
+
+  it('nothing is reported if the restore has lost only later writes', async () => {
+    const { reconnect } = await startWithForgotten(5);
+    expect(await reconnect()).toEqual([]);
+  });
+
+  it('a loss is reported if the room of the newest forgotten write was deleted', async () => {
+    const { world, reconnect } = await startWithForgotten(3);
+    await world.result(world.servers[0]!.server!.room(roomOf(4)).delete());
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost' }]);
+  });
+});
+
 describe('without a loss', () => {
   const NOTHING = { pending: 0, refused: 0, unverified: 0 };
 

@@ -9,7 +9,15 @@ import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { noteClaims } from '../session/own-token.ts';
-import { KEPT_LANES, WRITES, countRooms, newHead, newWriter, readHead } from '../storage/format.ts';
+import {
+  KEPT_LANES,
+  WRITES,
+  countRooms,
+  newHead,
+  newWriter,
+  readHead,
+  readLastReceipts,
+} from '../storage/format.ts';
 import type { Head, KeptLane, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
@@ -206,9 +214,14 @@ export class Publisher {
   }
 
   /** Those with accepted writes that a restore could lose. */
-  async keptLanes(): Promise<KeptLane[]> {
-    const reading = this.#options.storage.transact('read', (it) => it.list(KEPT_LANES));
-    return (await reading.catch(storageFailed)) as KeptLane[];
+  async keptLanes(): Promise<Pick<KeptLane, 'room' | 'hasCalls'>[]> {
+    const [lanes, last] = await this.#options.storage
+      .transact('read', (it) => Promise.all([it.list(KEPT_LANES), readLastReceipts(it)]))
+      .catch(storageFailed);
+    return [
+      ...(lanes as KeptLane[]),
+      ...last.map(({ room, isCall }) => ({ room, hasCalls: isCall })),
+    ];
   }
 
   async flush(options?: WaitOptions): Promise<void> {

@@ -8,7 +8,7 @@ import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
-import type { KeptLane, KeptWrite, StoredWrite } from '../storage/format.ts';
+import type { KeptLane, KeptWrite, LastReceipt, StoredWrite } from '../storage/format.ts';
 import { readWrite, withHeld } from '../storage/held-writes.ts';
 import { KeptWrites, isVoided } from '../storage/kept-writes.ts';
 import type { Review } from '../storage/kept-writes.ts';
@@ -87,7 +87,7 @@ export class Outbox {
   #cancelled: readonly number[] | undefined;
   #sequence: number;
 
-  constructor({ storage, head, writes, lanes }: Opened, options: OutboxOptions) {
+  constructor({ storage, head, writes, lanes, lastReceipts }: Opened, options: OutboxOptions) {
     this.writer = head.writer;
     this.#options = options;
     this.#storage = storage;
@@ -95,7 +95,7 @@ export class Outbox {
     this.#cancelled = head.cancelled;
     this.lastUndone = head.lastUndone ?? 0;
     this.hasLoss = head.hasLoss;
-    this.#kept = new KeptWrites(lanes, options.keptBytes);
+    this.#kept = new KeptWrites(lanes, options.keptBytes, lastReceipts);
     this.#reading = new Chore(options, () => this.#read());
     this.#saving = new Chore(options, () => this.#save());
     for (const write of writes) this.#placeOf(write).set(write.sequence, write);
@@ -107,6 +107,10 @@ export class Outbox {
 
   get lanes(): ReadonlyMap<string, KeptLane> {
     return this.#kept.lanes;
+  }
+
+  get lastReceipts(): readonly LastReceipt[] {
+    return this.#kept.lastReceipts;
   }
 
   /** The rooms whose lanes lack an outcome that is being stored. */
@@ -143,6 +147,13 @@ export class Outbox {
   /** Resolves when it is stored. */
   revise(revision: Revision): Promise<void> {
     return this.#inTurn(() => this.#saveRevision(revision));
+  }
+
+  /** Resolves when that is stored. */
+  removeLastReceipt(last: LastReceipt): Promise<void> {
+    return this.#inTurn(async () =>
+      (await this.#storage.transact('relaxed', (it) => this.#kept.removeLastReceipt(it, last)))(),
+    );
   }
 
   /** Makes the calls that a database has lost pending. Other writes of the lane may be accepted meanwhile. */

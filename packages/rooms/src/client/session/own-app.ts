@@ -15,6 +15,7 @@ import {
   KEPT,
   KEPT_HEAD,
   KEPT_LANES,
+  LAST_RECEIPTS,
   readApp,
   readHead,
   writeHead,
@@ -122,7 +123,7 @@ export async function claimStorage(
         refuseAll(transaction, head, pending);
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
-        for (const table of [KEPT, KEPT_HEAD, KEPT_LANES]) transaction.clear(table);
+        for (const table of [KEPT, KEPT_HEAD, KEPT_LANES, LAST_RECEIPTS]) transaction.clear(table);
       }
       if (addresses.length > 0 && !isConfirmed) return reasonOf(app, address);
       transaction.put(APP, 0, {

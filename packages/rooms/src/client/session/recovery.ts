@@ -8,7 +8,7 @@ import { messageOf } from '@odradek/client/client-errors';
 import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { CheckProgress, Unverified } from '../link.ts';
-import { countRooms, laneKeyOf, type KeptLane } from '../storage/format.ts';
+import { countRooms, laneKeyOf, type KeptLane, type LastReceipt } from '../storage/format.ts';
 import { afterDenial, isVoided } from '../storage/kept-writes.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
@@ -58,6 +58,9 @@ interface Round {
   readonly withCalls: Set<string>;
   /** The rooms that have got no verdict, and whose writes need not wait for one. */
   readonly skipped: Set<string>;
+  /** The receipts about which the server cannot tell, as in a deleted room. They count as lost if any write is. */
+  readonly untold: Set<LastReceipt>;
+  hasLoss: boolean;
   /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */
   dueBefore?: number;
   isLastCall?: boolean;
@@ -144,6 +147,8 @@ export class Recovery {
       postponed: new Set(),
       withCalls: new Set(),
       skipped: new Set(),
+      untold: new Set(),
+      hasLoss: this.roomsAtRisk > 0,
       probes: new Map(),
       failures: 0,
     };
@@ -161,6 +166,7 @@ export class Recovery {
       probes.delete(room);
       if (this.roomsAtRisk === 0) probes.set(room, sequence);
     };
+    for (const { room } of outbox.lastReceipts) round.due.add(room);
     const lanes = [...outbox.lanes.values()].sort((one, other) => one.newest[0] - other.newest[0]);
     for (const { room, newest } of lanes) add(room, newest[0]);
     for (const room of outbox.unsavedRooms()) add(room, Infinity);
@@ -193,12 +199,13 @@ export class Recovery {
   /** For a sign-out, which cannot wait until a bridge has noticed that a database was restored. */
   doubtCalls(): void {
     this.callChecks++;
-    for (const { room, hasCalls } of this.#context.outbox.lanes.values())
-      if (hasCalls) {
-        this.#round?.due.add(room);
-        this.#round?.withCalls.add(room);
-        this.#round?.skipped.delete(room);
-      }
+    const { lanes, lastReceipts } = this.#context.outbox;
+    const withCalls = [...lanes.values()].filter((it) => it.hasCalls);
+    for (const { room } of [...withCalls, ...lastReceipts.filter((it) => it.isCall)]) {
+      this.#round?.due.add(room);
+      this.#round?.withCalls.add(room);
+      this.#round?.skipped.delete(room);
+    }
     // If the user stays, a database that is down must not hold up the other writes of these rooms.
     this.#doubting.set(PROBE_MS, () => {
       for (const room of this.#round?.withCalls ?? []) this.#round!.skipped.add(room);
@@ -308,6 +315,7 @@ export class Recovery {
   #noteLoss(round: Round): void {
     if (round !== this.#round) return;
     this.roomsAtRisk = round.due.size;
+    round.hasLoss = true;
     round.probes.clear();
     this.#tell();
     this.proceed();
@@ -315,7 +323,8 @@ export class Recovery {
 
   #expire(): void {
     const { outbox, clock } = this.#context;
-    if (outbox.lanes.size > 0) outbox.expire(clock.wallTimeMs() - KEPT_MS);
+    if (outbox.lanes.size + outbox.lastReceipts.length > 0)
+      outbox.expire(clock.wallTimeMs() - KEPT_MS);
   }
 
   #pace(): void {
@@ -348,6 +357,8 @@ export class Recovery {
       for (const lane of [...outbox.lanes.values()])
         if (lane.room === room && !isPutOff)
           isPutOff = await this.#verifyLane(round, lane, asksCalls);
+      for (const last of outbox.lastReceipts)
+        if (last.room === room && !isPutOff) await this.#verifyLast(round, last, asksCalls);
       isPutOff ||= !asksCalls && round.withCalls.has(room);
       // An answer from before `repeat` does not verify its room.
       if (probes === round.probes) {
@@ -376,6 +387,8 @@ export class Recovery {
     if (round !== this.#round) return;
     round.running.delete(room);
     round.isHurried &&= round.due.size > 0;
+    if (round.due.size === 0 && round.hasLoss)
+      for (const last of round.untold) if (round.untold.delete(last)) void this.#giveUp(last);
     this.#tell();
     if (!round.due.has(room)) sender.retry(room);
     if (isProbe && !failed.has(room)) this.hurry(false);
@@ -419,6 +432,28 @@ export class Recovery {
     }
     await outbox.reviveCalls(key, lostCalls, isInDoubt ? restartedMs : undefined);
     return false;
+  }
+
+  async #verifyLast(round: Round, last: LastReceipt, asksCalls: boolean): Promise<void> {
+    const { receipt, isCall } = last;
+    const first = await this.#ask(round, last, [receipt], false);
+    const { restartedMs = -1, voidUpToMs = -1 } = first;
+    if (first.isUnknown || (voidUpToMs >= receipt[2] && voidUpToMs !== DENIED_MS))
+      return void round.untold.add(last);
+    const isLost = isCall
+      ? (asksCalls || restartedMs >= receipt[2]) &&
+        (await this.#ask(round, last, [receipt], true)).lostCalls?.length
+      : first.lost;
+    if (!isLost) return;
+    this.#noteLoss(round);
+    await this.#giveUp(last);
+  }
+
+  #giveUp(last: LastReceipt): Promise<void> {
+    const { outbox, report } = this.#context;
+    const reason = `the ${last.isCall ? 'database' : 'server'} may have lost writes for ${last.topic} that are not kept here any more, also in other rooms`;
+    report({ errorName: 'RecordsLost', reason }, last.room);
+    return outbox.removeLastReceipt(last);
   }
 
   /** The receipts of the calls in a database, newest first. */
@@ -471,7 +506,7 @@ export class Recovery {
   /** Never settles if the connection ends meanwhile. */
   #ask(
     round: Round,
-    { room, topic, restartedMs }: KeptLane,
+    { room, topic, restartedMs }: Pick<KeptLane, 'room' | 'topic' | 'restartedMs'>,
     receipts: readonly Receipt[],
     areCalls = restartedMs === undefined ? undefined : false,
   ): Promise<Verdict> {

@@ -1,6 +1,14 @@
 import type { Random } from '@odradek/ports';
-import { COPIES, KEPT_LANES, WRITES, newHead, readHead, writeHead } from './format.ts';
-import type { CopyHead, Head, KeptLane, StoredWrite } from './format.ts';
+import {
+  COPIES,
+  KEPT_LANES,
+  WRITES,
+  newHead,
+  readHead,
+  readLastReceipts,
+  writeHead,
+} from './format.ts';
+import type { CopyHead, Head, KeptLane, LastReceipt, StoredWrite } from './format.ts';
 import { asRead, withNextEpoch } from './held-writes.ts';
 import type { RoomStorage, StorageTransaction, TransactionMode } from './storage.ts';
 
@@ -10,6 +18,7 @@ export interface Opened {
   readonly writes: readonly StoredWrite[];
   readonly copies: readonly CopyHead[];
   readonly lanes: readonly KeptLane[];
+  readonly lastReceipts: readonly LastReceipt[];
 }
 
 type Work<T, Given extends unknown[]> = (
@@ -28,17 +37,25 @@ export class FencedStorage {
   static open(storage: RoomStorage, random: Random, also?: Work<void, []>): Promise<Opened> {
     // A power failure ends all sessions, so the epoch need not survive it. Each write stores the head again.
     return storage.transact('relaxed', async (transaction) => {
-      const [before = newHead(random), stored, copies, lanes] = await Promise.all([
+      const [before = newHead(random), stored, copies, lanes, lastReceipts] = await Promise.all([
         readHead(transaction),
         transaction.list(WRITES) as Promise<StoredWrite[]>,
         transaction.list(COPIES) as Promise<CopyHead[]>,
         transaction.list(KEPT_LANES) as Promise<KeptLane[]>,
+        readLastReceipts(transaction),
       ]);
       await also?.(transaction);
       const head = withNextEpoch(before);
       const writes = stored.map((write) => asRead(head, write));
       writeHead(transaction, head);
-      return { storage: new FencedStorage(storage, head), head, writes, copies, lanes };
+      return {
+        storage: new FencedStorage(storage, head),
+        head,
+        writes,
+        copies,
+        lanes,
+        lastReceipts,
+      };
     });
   }
 

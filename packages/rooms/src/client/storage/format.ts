@@ -17,6 +17,8 @@ export const COPIES = 'copies';
 export const KEPT = 'kept';
 export const KEPT_HEAD = 'kept head';
 export const KEPT_LANES = 'kept lanes';
+/** Has one value: the array of all `LastReceipt`s. */
+export const LAST_RECEIPTS = 'last receipts';
 /** Has a `FormerApp` at 0, and its kept writes at 1. */
 export const FORMER_APP = 'former app';
 /** `CopiedRecord` by offset (events) or by key (rows). */
@@ -195,6 +197,16 @@ export interface KeptLane {
   readonly restartedMs?: number | undefined;
   readonly keptAtMs: number;
 }
+
+/** The newest receipt in the lanes of a topic that were forgotten because there were too many (last-receipts.ts). */
+export interface LastReceipt extends Pick<KeptLane, 'room' | 'topic' | 'keptAtMs'> {
+  readonly receipt: Receipt;
+  /** Whether it is the newest `droppedCall` instead. */
+  readonly isCall: boolean;
+}
+
+export const readLastReceipts = async (transaction: StorageTransaction): Promise<LastReceipt[]> =>
+  ((await transaction.get(LAST_RECEIPTS, 0)) as LastReceipt[] | undefined) ?? [];
 
 export const laneKeyOf = ({ room, topic }: Pick<NewWrite, 'room' | 'topic'>): string =>
   `${room}|${topic}`;

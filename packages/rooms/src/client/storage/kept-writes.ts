@@ -5,13 +5,17 @@
 import type { RoomRecord } from '../../records/room-record.ts';
 import { DENIED_MS, type FromServer, type MessageOf, type Receipt } from '../../wire/messages.ts';
 import { encodeContent } from '../../wire/records.ts';
-import { KEPT, KEPT_HEAD, KEPT_LANES, laneKeyOf } from './format.ts';
-import type { KeptHead, KeptLane, KeptWrite } from './format.ts';
+import { KEPT, KEPT_HEAD, KEPT_LANES, LAST_RECEIPTS, laneKeyOf } from './format.ts';
+import type { KeptHead, KeptLane, KeptWrite, LastReceipt } from './format.ts';
+import { withForgotten } from './last-receipts.ts';
 import type { StorageTransaction } from './storage.ts';
 
 /** What a write costs besides its body. It limits their number. */
 const WRITE_BYTES = 200;
-/** With more, a lane goes with its last write. If a denial has taken that write, an older lane without writes goes instead. */
+/**
+ * With more, a lane is forgotten with its last write, and a `LastReceipt` stands for it. If a denial has taken that write, an
+ * older lane without writes is forgotten instead.
+ */
 const LANES_MAX = 1_000;
 /** So many writes expire in one transaction, which keeps new ones waiting. */
 const EXPIRED_MAX = 500;
@@ -43,6 +47,7 @@ export const isVoided = (lane: KeptLane, voidUpToMs: number): boolean =>
 export class KeptWrites {
   /** By `laneKeyOf`. */
   readonly lanes: Map<string, KeptLane>;
+  lastReceipts: readonly LastReceipt[];
   /** While it is set, the writes that were kept before this time are being removed. */
   expiryMs: number | undefined;
   /** While it is set, half of the space is being freed. */
@@ -51,7 +56,12 @@ export class KeptWrites {
   index: { after: number; readonly places: Map<string, Set<number>> } | undefined;
   readonly #budgetBytes: number;
 
-  constructor(lanes: readonly KeptLane[], budgetBytes: number) {
+  constructor(
+    lanes: readonly KeptLane[],
+    budgetBytes: number,
+    lastReceipts: readonly LastReceipt[] = [],
+  ) {
+    this.lastReceipts = lastReceipts;
     this.lanes = new Map(lanes.map((lane) => [laneKeyOf(lane), lane]));
     this.#budgetBytes = budgetBytes;
   }
@@ -110,8 +120,10 @@ export class KeptWrites {
     for (const { place } of removed) transaction.delete(KEPT, place);
     transaction.put(KEPT_HEAD, 0, { first, next, bytes } satisfies KeptHead);
     const isExpired = first < head.first + EXPIRED_MAX && expiryMs !== undefined;
-    const changes = this.#changesOf(added, removed, isExpired ? expiryMs : undefined);
-    const done = this.#change(transaction, changes);
+    const done = this.#change(
+      transaction,
+      ...this.#changesOf(added, removed, isExpired ? expiryMs : undefined),
+    );
     return () => {
       done();
       if (isCrowded) this.isCrowded = false;
@@ -170,9 +182,16 @@ export class KeptWrites {
     const droppedCall = dropped && lane.droppedCall;
     const rest = newest && { ...lane, newest, oldest, dropped, droppedCall };
     const changes: LaneChanges = new Map([[laneKeyOf(lane), rest]]);
-    if (rest && isEmpty(rest) && this.lanes.size > LANES_MAX)
-      changes.set(laneKeyOf(this.#oldestEmpty(rest)), undefined);
-    return this.#change(transaction, changes);
+    if (!rest || !isEmpty(rest) || this.lanes.size <= LANES_MAX)
+      return this.#change(transaction, changes);
+    const forgotten = this.#oldestEmpty(rest);
+    changes.set(laneKeyOf(forgotten), undefined);
+    return this.#change(transaction, changes, withForgotten(this.lastReceipts, forgotten));
+  }
+
+  removeLastReceipt(transaction: StorageTransaction, last: LastReceipt): () => void {
+    const others = this.lastReceipts.filter((it) => it !== last);
+    return this.#change(transaction, new Map(), others);
   }
 
   /** A restore loses the newest writes, so the receipt of this lane is the least likely to be needed. */
@@ -187,8 +206,9 @@ export class KeptWrites {
     added: readonly KeptWrite[],
     removed: readonly KeptWrite[],
     expiryMs: number | undefined,
-  ): LaneChanges {
+  ): [LaneChanges, readonly LastReceipt[]] {
     const changes: LaneChanges = new Map();
+    let { lastReceipts } = this;
     const laneOf = (key: string): KeptLane | undefined =>
       changes.has(key) ? changes.get(key) : this.lanes.get(key);
     for (const { room, topic, receipt, keptAtMs, isOutside } of added) {
@@ -214,21 +234,28 @@ export class KeptWrites {
       const [key, lane] = [laneKeyOf(write), laneOf(laneKeyOf(write))];
       const goes = lane?.newest[0] === write.receipt[0] && this.lanes.size > LANES_MAX;
       const droppedCall = write.isOutside ? write.receipt : lane?.droppedCall;
-      changes.set(
-        key,
-        lane && !goes ? { ...lane, dropped: write.receipt, droppedCall } : undefined,
-      );
+      const rest = lane && { ...lane, dropped: write.receipt, droppedCall };
+      if (goes) lastReceipts = withForgotten(lastReceipts, rest!);
+      changes.set(key, goes ? undefined : rest);
     }
     for (const key of expiryMs === undefined ? [] : this.lanes.keys())
       if ((laneOf(key)?.keptAtMs ?? Infinity) < expiryMs!) changes.set(key, undefined);
-    return changes;
+    if (expiryMs !== undefined && lastReceipts.length > 0)
+      lastReceipts = lastReceipts.filter((it) => it.keptAtMs >= expiryMs);
+    return [changes, lastReceipts];
   }
 
-  #change(transaction: StorageTransaction, changes: LaneChanges): () => void {
+  #change(
+    transaction: StorageTransaction,
+    changes: LaneChanges,
+    lastReceipts = this.lastReceipts,
+  ): () => void {
+    if (lastReceipts !== this.lastReceipts) transaction.put(LAST_RECEIPTS, 0, lastReceipts);
     for (const [key, lane] of changes)
       if (lane === undefined) transaction.delete(KEPT_LANES, key);
       else transaction.put(KEPT_LANES, key, lane);
     return () => {
+      this.lastReceipts = lastReceipts;
       for (const [key, lane] of changes)
         if (lane === undefined) this.lanes.delete(key);
         else this.lanes.set(key, lane);
