@@ -163,10 +163,12 @@ class DeviceRooms extends PageRooms {
     };
     try {
       storage = await adapter.open(guard.storageName);
-      const claim = claimOf(host, guard);
-      await assertOwnApp(storage, claim);
       files = new AdapterFiles(adapter, guard.storageName, storage);
       const home = { storage: files, fetch: own?.fetch };
+      const unsentFiles = async (): Promise<Unsent | undefined> =>
+        (await countFiles(home.storage))[0];
+      const claim = claimOf({ ...host, unsentFiles }, guard);
+      await assertOwnApp(storage, claim);
       const opened = (rooms = new DeviceRooms(options, data, storage, host, claim, home));
       opened.#releases.push(release);
       main?.include(opened);

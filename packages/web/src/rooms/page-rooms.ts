@@ -160,7 +160,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
     const isShared = async (): Promise<boolean> =>
       (await navigator.locks.query()).held!.some((lock) => lock.name === lobbyOf(storageName));
     const hasLeftWrites = (): boolean => hasNotes(storageName);
-    const claim = claimOf({ ...host, isShared, hasLeftWrites }, data.guard);
+    const unsentFiles: Claim['unsentFiles'] = async () => (await countFilesOf(storageName))[0];
+    const claim = claimOf({ ...host, isShared, hasLeftWrites, unsentFiles }, data.guard);
     const check = (): Promise<unknown> => problemWith(database, claim);
     const lack = globalThis.navigator?.locks
       ? (register.failure ?? (await (openClients.onCheck?.(check, storageName) ?? check())))

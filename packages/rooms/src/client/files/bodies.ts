@@ -3,6 +3,7 @@ import { BLOCK_BYTES } from '../../files/identity.ts';
 import { RoomError } from '../errors.ts';
 import { newWriter } from '../storage/format.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
+import { readTakeovers } from '../storage/takeovers.ts';
 import type { FilesContext } from './context.ts';
 import { fileError } from './failures.ts';
 import { OPEN_BODIES, blocksTableOf, type Entry, type RoomFile } from './format.ts';
@@ -37,16 +38,18 @@ export class BodyWriter {
 
   /** Gives the body its entry. If another tab has stored the file meanwhile, that copy stays. */
   async commit(file: RoomFile, fields: Pick<Entry, 'state' | 'isKept'>): Promise<void> {
-    const { catalog, clock } = this.#context;
+    const { catalog, clock, outbox } = this.#context;
     const body = this.#body;
     await this.#space.keepReserve(file.ref.size);
+    const { count: takeovers } = await outbox.transact('read', readTakeovers);
     const nowMs = clock.wallTimeMs();
+    const entry = { ...file, ...fields, body, addedAtMs: nowMs, usedAtMs: nowMs };
     return this.#space.insist(() =>
       catalog.change(file.path, 'strict', async (existing, transaction) => {
         await this.#assertIntact(transaction);
         transaction.delete(OPEN_BODIES, body);
         if (existing) transaction.clear(blocksTableOf(body));
-        return existing ?? { ...file, ...fields, body, addedAtMs: nowMs, usedAtMs: nowMs };
+        return existing ?? (takeovers ? { ...entry, takeovers } : entry);
       }),
     );
   }

@@ -113,7 +113,8 @@ export class Catalog {
     const decide = (entry: Entry | undefined): Entry | undefined => {
       if (entry?.state !== seen.state || (event === 'space.needed' && entry.isKept)) return entry;
       if (state === 'removed') return undefined;
-      const hadRecord = entry.hadRecord === true || entry.state !== 'draft';
+      const isNewToApp = event === 'app.changed' || event === 'app.accepted';
+      const hadRecord = !isNewToApp && (entry.hadRecord === true || entry.state !== 'draft');
       const usedAtMs = this.#options.clock.wallTimeMs();
       const isWithheld = entry.isWithheld === true && event === 'reference.lost';
       return { ...entry, state, failure, hadRecord, usedAtMs, isWithheld };

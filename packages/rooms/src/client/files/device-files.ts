@@ -36,6 +36,7 @@ import { Review } from './review.ts';
 import { RoomTags } from './room-tags.ts';
 import { Space } from './space.ts';
 import { StatusWatch } from './status-watch.ts';
+import { refuseEarlierFiles } from './takeover.ts';
 import { SMALL_BYTES_MAX, Turns } from './turns.ts';
 import { UploadList } from './upload-list.ts';
 import { Uploader } from './uploader.ts';
@@ -98,7 +99,7 @@ export class DeviceFiles implements FilesPart {
       uploadOf: ({ path }) => this.uploads.get(path)!,
     };
     this.#loading = new Job(context, {
-      step: () => context.catalog.reload(),
+      step: () => context.catalog.reload().then(() => refuseEarlierFiles(context)),
       onFailure: context.onFailure,
     });
     this.#loading.setRunning(true);

@@ -10,6 +10,8 @@ const always = {
   'record.awaited': 'ignored',
   'upload.refused': 'ignored',
   'retry.requested': 'ignored',
+  'app.changed': 'ignored',
+  'app.accepted': 'ignored',
   'file.erased': 'removed',
   'file.unwanted': 'removed',
   'file.discarded': 'removed',
@@ -25,19 +27,27 @@ export const entryMachine: Machine<EntryState, EntryEvent> = {
   initial: 'draft',
   states: {
     /** The file was attached here. As far as the device knows, the server has no record that refers to it. */
-    draft: { on: { ...always, 'server.awaits': 'uploading' } },
+    draft: { on: { ...always, 'server.awaits': 'uploading', 'app.changed': 'failed' } },
     /** A record refers to the file, and the leading tab sends its bytes whenever it is online. */
     uploading: {
       on: {
         ...always,
         'reference.lost': 'draft',
         'upload.refused': 'failed',
+        'app.changed': 'failed',
         'file.unwanted': 'ignored',
         'file.discarded': 'ignored',
       },
     },
-    /** The server has refused the bytes. They stay until the app retries or discards the file. */
-    failed: { on: { ...always, 'retry.requested': 'uploading' } },
+    /** The server has refused the bytes, or they may be for another app. They stay until the app retries or discards the file. */
+    failed: {
+      on: {
+        ...always,
+        'retry.requested': 'uploading',
+        'app.changed': 'failed',
+        'app.accepted': 'draft',
+      },
+    },
     /** Its record was removed before the upload ended. It is not unsent, but its bytes stay in case the record returns. */
     orphaned: {
       on: {

@@ -39,6 +39,8 @@ export interface Entry extends RoomFile {
   readonly failure?: Failure | undefined;
   /** Whether a draft has been in another state, so that a record has referred to it. A download lacks the field. */
   readonly hadRecord?: boolean;
+  /** How many takeovers the storage had had when the file came, or was last judged (takeover.ts). Absent for 0. */
+  readonly takeovers?: number;
   /** Whether the bytes are stored but not shown, because the server denies the file and a restore may be the cause. */
   readonly isWithheld?: boolean;
 }

@@ -3,7 +3,7 @@ import { targetOf } from '../../records/changes.ts';
 import type { FrontContext } from '../front/room.ts';
 import type { CopyUpdate, ToFront } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
-import { idsIn } from './mentions.ts';
+import { idsIn } from '../storage/file-ids.ts';
 
 /** The fields that matter here, of all kinds of updates. */
 interface AnyUpdate extends Partial<CopyUpdate> {

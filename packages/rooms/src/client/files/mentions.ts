@@ -1,13 +1,9 @@
-/** Finds the ids of files in writes and records, whatever their schema. */
-import { utf8Decode } from '@odradek/protocol/utf8';
-import { FILE_ID_PREFIX } from '../../files/reference.ts';
+/** Finds the ids of files in the stored writes. */
+import { idsIn } from '../storage/file-ids.ts';
 import { KEPT, WRITES, type KeptWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 
 const WRITES_PER_READ = 500;
-
-export const idsIn = (bytes: Uint8Array | null | undefined): string[] =>
-  (bytes && utf8Decode(bytes).match(new RegExp(`${FILE_ID_PREFIX}[\\da-f]{56}`, 'g'))) ?? [];
 
 async function* writesIn<Write>(
   outbox: RoomStorage,

@@ -6,6 +6,7 @@ import type { FilesContext } from './context.ts';
 import { HttpFailure, throwIfAborted } from './failures.ts';
 import type { RoomFile } from './format.ts';
 import { Job, pause } from './job.ts';
+import { isOfOtherApp, refuseEarlierFiles } from './takeover.ts';
 
 export type Answer = StatusReply['files'][number];
 
@@ -33,8 +34,24 @@ const LONG_POLL_INTERVAL_MS_MAX = 30_000;
 /** The interval is this part of the time that the file has been waited for. */
 const INTERVAL_SHARE = 0.25;
 
-/** Takes any number of files. The answers are in their order. */
+type AskedFile = StatusRequest['files'][number] & Pick<RoomFile, 'path'>;
+
+/** Takes any number of files. The answers are in their order. A file of another app is not named, and stays as it is. */
 export async function askStatus(
+  context: FilesContext,
+  files: readonly AskedFile[],
+  signal: AbortSignalLike,
+  waitMs?: number,
+): Promise<Answer[]> {
+  await refuseEarlierFiles(context);
+  throwIfAborted(signal);
+  const own = files.filter(({ path }) => !isOfOtherApp(context.catalog.get(path)));
+  const answers = await askServer(context, own, signal, waitMs);
+  const byFile = new Map(own.map((file, at) => [file, answers[at]!]));
+  return files.map((file) => byFile.get(file) ?? { status: 'pending' });
+}
+
+async function askServer(
   { server, user, clock, tags }: FilesContext,
   files: StatusRequest['files'],
   signal: AbortSignalLike,

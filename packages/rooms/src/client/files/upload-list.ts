@@ -5,6 +5,7 @@ import type { FilesContext } from './context.ts';
 import { fileError } from './failures.ts';
 import { isUnsent, type Entry } from './format.ts';
 import type { UploadProgress } from './ports.ts';
+import { isOfOtherApp } from './takeover.ts';
 
 export class UploadList {
   readonly listeners = new Set<() => void>();
@@ -53,7 +54,8 @@ export class UploadList {
       state: entry.state as Upload['state'],
       progress: offset / (entry.ref.size || 1),
       error: reason === undefined ? undefined : fileError(entry, errorName, reason),
-      retry: () => this.#context.catalog.send(entry, 'retry.requested'),
+      retry: () =>
+        this.#context.catalog.send(entry, isOfOtherApp(entry) ? 'app.accepted' : 'retry.requested'),
     };
   }
 }

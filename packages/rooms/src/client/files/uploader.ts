@@ -8,6 +8,7 @@ import { hasName, statusOf, throwIfAborted } from './failures.ts';
 import type { Entry } from './format.ts';
 import { Job } from './job.ts';
 import type { Space } from './space.ts';
+import { refuseEarlierFiles } from './takeover.ts';
 import { SMALL_BYTES_MAX } from './turns.ts';
 
 interface Attempts {
@@ -63,6 +64,7 @@ export class Uploader {
   async #step(signal: AbortSignalLike): Promise<number | void> {
     const { catalog, clock, server } = this.#context;
     await catalog.loaded();
+    await refuseEarlierFiles(this.#context);
     const nowMs = clock.monotonicMs();
     const queued = catalog.list(({ state }) => state === 'uploading');
     if (queued.length === 0) return undefined;

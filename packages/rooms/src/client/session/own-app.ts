@@ -23,6 +23,7 @@ import {
 import type { FormerApp, Head, KeptWrite, StoredApp, StoredWrite } from '../storage/format.ts';
 import { putWrite, readPending, withHeld } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import { prepareTakeover } from '../storage/takeovers.ts';
 import { askForApp } from './ask-server.ts';
 import { whyNotForClaims, whyNotForToken, type TokenClaim } from './own-token.ts';
 import type { Context } from './part.ts';
@@ -96,10 +97,11 @@ export async function claimStorage(
   const address = storedFormOf(claim.address);
   const parameters = parametersOf(claim.address);
   // `isAlone` is undefined until the server has been asked.
-  const add = (id?: string, isAlone?: boolean): Promise<string | undefined> =>
+  const add = (id?: string, isAlone?: boolean, hasFiles?: unknown): Promise<string | undefined> =>
     storage.transact('relaxed', async (transaction) => {
       const app = await readApp(transaction);
       const head = await readHead(transaction);
+      const noteTakeover = isAlone && !app.id ? await prepareTakeover(transaction) : undefined;
       let { addresses } = app;
       const [first = address] = addresses;
       // Without an app, the pending writes of an earlier version belong to the storage's first address.
@@ -112,7 +114,7 @@ export async function claimStorage(
         return undefined;
       }
       const isConfirmed = !!id && id === app.id;
-      const isUnused = isAlone && !app.id && !head?.pending;
+      const isUnused = isAlone && !app.id && !head?.pending && !hasFiles;
       if (isAlone !== undefined && hasPathOf(app, address) && !isConfirmed && !isUnused) {
         if (id && app.id) transaction.put(APP, 0, { ...app, isQueryStrict: true });
         // The address borrows the storage.
@@ -121,6 +123,7 @@ export async function claimStorage(
       // Without a user no server has ever answered, as at a mistyped address. Then no write was sent, and the app decides.
       if (isUnused || (isAlone && !app.id && id && !head?.user)) {
         refuseAll(transaction, head, pending);
+        noteTakeover!();
         // No server has named the app, so no other address could ever be confirmed.
         addresses = [];
         for (const table of [KEPT, KEPT_HEAD, KEPT_LANES, LAST_RECEIPTS]) transaction.clear(table);
@@ -137,13 +140,17 @@ export async function claimStorage(
   const refusePending = (): Promise<void> =>
     storage.transact('relaxed', async (transaction) => {
       const head = await readHead(transaction);
-      refuseAll(transaction, head, await readPending(transaction, head!));
+      const noteTakeover = await prepareTakeover(transaction);
+      if (head) refuseAll(transaction, head, await readPending(transaction, head));
+      noteTakeover();
     });
   let asked: Promise<string | undefined> | undefined;
   const askApp = (): Promise<string | undefined> => (asked ??= askForApp(claim));
+  const addAsked = async (): Promise<string | undefined> =>
+    add(await askApp(), !(await claim.isShared?.()), (await claim.unsentFiles?.())?.pending);
   return (
     (await whyNotForClaims(storage, claim, refusePending)) ??
-    ((await add()) && (await add(await askApp(), !(await claim.isShared?.())))) ??
+    ((await add()) && (await addAsked())) ??
     whyNotForToken(storage, claim, askApp)
   );
 }
@@ -223,6 +230,8 @@ export async function admitApp(
   const noting = storage.transact('relaxed', async (transaction, head) => {
     const { addresses, parameters, isQueryStrict, isTokenStrict, claims } =
       await readApp(transaction);
+    const isTakeover = isOlder || isMixed || isByToken || takesOver;
+    const noteTakeover = isTakeover ? await prepareTakeover(transaction) : undefined;
     const aside = isBack && ((await transaction.get(FORMER_APP, 1)) as KeptWrite[] | undefined);
     const onKept = aside && (await outbox.keep(transaction, aside));
     if (isOlder || (isExpired && !putsAside)) transaction.clear(FORMER_APP);
@@ -232,6 +241,7 @@ export async function admitApp(
       // Before the commit, which may take effect although it is reported as failed.
       outbox.readdressed(await dropAddresses(transaction, head, own, unnamed));
     }
+    noteTakeover?.();
     const others = isOther || takesOver ? [] : addresses.filter((it) => it !== own);
     transaction.put(APP, 0, {
       id,

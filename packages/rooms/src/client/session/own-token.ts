@@ -1,4 +1,5 @@
 /** A token in the address can choose the app and the user. This decides whether a client with a new token may use a storage. */
+import type { UnsentFiles } from '../files/hook.ts';
 import { APP, readApp, readHead, type Head, type StoredApp } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { askForApp, askForLogin, type Asking } from './ask-server.ts';
@@ -18,6 +19,8 @@ export interface TokenClaim extends Asking {
   readonly isShared?: () => Promise<boolean>;
   /** Whether an ended client has left writes that are not in the storage yet. */
   readonly hasLeftWrites?: () => boolean;
+  /** Counts the files that the device has for this storage, and that no server has. They count as writes do. */
+  readonly unsentFiles?: () => Promise<UnsentFiles | undefined>;
   /** The ids of the apps to which this address has led, so that its server is not asked again after each reconnect. */
   readonly reachedApps?: Set<string | undefined>;
   /** The user whose storage it is, if the client knows that without the storage. */
@@ -70,7 +73,8 @@ export async function whyNotForClaims(
   const changed = changedClaims(app, claim.address);
   if (changed.length === 0) return undefined;
   const mayGetWrites = claim.hasLeftWrites?.() || (await claim.isShared?.());
-  const hasWrites = mayGetWrites || head?.pending || head?.refused;
+  const files = await claim.unsentFiles?.();
+  const hasWrites = mayGetWrites || [head, files].some((it) => it?.pending || it?.refused);
   if (head?.user) {
     // A tab has ended between the notes of the user and of the app, or the server is too old to name its app.
     const login = askForLogin(claim);

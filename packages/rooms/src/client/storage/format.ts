@@ -9,6 +9,8 @@ import type { StorageTransaction } from './storage.ts';
 const HEAD = 'head';
 /** Has one `StoredApp`. */
 export const APP = 'app';
+/** Has one `Takeovers`. */
+export const TAKEOVERS = 'takeovers';
 /** `StoredWrite` by sequence number. */
 export const WRITES = 'writes';
 /** `CopyHead` by `copyKeyOf`. */
@@ -88,6 +90,13 @@ export interface StoredApp {
   readonly isTokenStrict?: boolean | undefined;
   /** As from `claimsOf`, of the last confirmed address that has had any. Their names can be among `varying`. */
   readonly claims?: readonly string[] | undefined;
+}
+
+/** How often the storage has passed to what may be another app (takeovers.ts). */
+export interface Takeovers {
+  readonly count: number;
+  /** The ids of the files that pending and refused writes referred to at the last time. */
+  readonly written: readonly string[];
 }
 
 /** An app that a new one has replaced at its address. It may still be restored from a backup. */
