@@ -329,3 +329,56 @@ it.each(['ann', undefined])(
     expect(await call(tab, 'signOut')).toEqual({ isErased: true });
   },
 );
+
+describe('the records for `upstream` of two stores', () => {
+  const nowhere = (): object => ({
+    upstream: site.files.origin.replace('http', 'ws') + '/nothing',
+  });
+  const publish = (tab: Page, value: number) =>
+    tab.evaluate(`app.opened.publish('orders', { key: 'k', value: ${value} }).then(() => {})`);
+
+  async function start(context: BrowserContext, room: string) {
+    const cluster = await startBroker({ port: 0, httpPort: 0 });
+    const tab = await openWith(context, 'bus', 'ann', room, nowhere());
+    const guest = await openWith(context, 'bus', undefined, room, nowhere());
+    await statusOf(guest).toMatchObject({ connection: 'online' });
+    const upstream = `${cluster.url!.replace('http', 'ws')}/kafka`;
+    return {
+      ...{ tab, guest, upstream, [Symbol.asyncDispose]: () => cluster.stop() },
+      async stored(count: number): Promise<unknown[]> {
+        await using reader = await cluster.connect();
+        const values: unknown[] = [];
+        for await (const { value } of reader.consume('orders', { from: 'earliest' }))
+          if (values.push(value) === count) break;
+        return values;
+      },
+    };
+  }
+
+  it('arrive in the order in which they were made', async () => {
+    await using context = await patientContext(browser);
+    await using stage = await start(context, 'upstream-order');
+    const { tab, guest, upstream, stored } = stage;
+    for (const value of [0, 1, 2, 3, 4, 5]) await publish(value % 2 ? tab : guest, value);
+    for (const each of [tab, guest]) await each.close();
+    const later = await openWith(context, 'bus', 'ann', 'upstream-order', { upstream });
+    await later.evaluate('app.opened.flush()');
+    expect(await stored(6)).toEqual([0, 1, 2, 3, 4, 5]);
+  });
+
+  it('do not wait for ever for a store that cannot send, and report that', async () => {
+    await using context = await patientContext(browser);
+    await using stage = await start(context, 'upstream-stuck');
+    const { tab, guest, upstream, stored } = stage;
+    // The guest page stays the sender of its store, and reaches no server.
+    await publish(guest, 0);
+    await tab.close();
+    const later = await site.visit(context, 'bus');
+    await later.evaluate(`app.open('ann', 'upstream-stuck', {
+      upstream: '${upstream}', onError: (error) => (globalThis.reported = error.message) })`);
+    await later.evaluate(`app.opened.publish('orders', { key: 'k', value: 1 })
+      .then((it) => it.settled()).then(() => {})`);
+    expect(await stored(1)).toEqual([1]);
+    expect(await later.evaluate('globalThis.reported')).toContain('out of order');
+  });
+});

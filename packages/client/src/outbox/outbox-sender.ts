@@ -67,6 +67,15 @@ export interface OutboxSenderOptions {
   readonly retry?: Partial<Pick<RetryPolicy, 'backoffMs' | 'backoffMaxMs'>>;
 }
 
+/**
+ * @internal Resolves with how many of the next records may be sent, which is at least one. `reach` rejects unless the
+ * server answers.
+ */
+export type SendGate = (
+  timesMs: readonly number[],
+  reach: () => Promise<unknown>,
+) => Promise<number>;
+
 const SENDER_OPTIONS: OptionTable<OutboxSenderOptions> = {
   name: 'string',
   mayCreateTopics: 'truthy',
@@ -115,6 +124,8 @@ export class OutboxSender {
   readonly actor: Actor<typeof outboxSenderMachine>;
   /** The topics of the outbox on the local broker. */
   readonly topics: OutboxTopics;
+  /** @internal Can make records wait for those of another outbox. */
+  gate: SendGate | undefined;
   readonly #local: Cluster;
   readonly #upstream: Upstream;
   readonly #log: ServerLog;
@@ -252,7 +263,7 @@ export class OutboxSender {
 
   async #makePlan(): Promise<boolean> {
     for (;;) {
-      const entries = await this.#nextEntries();
+      const entries = await this.#admitted(await this.#nextEntries());
       if (entries.length === 0) {
         this.#sentCheck.paused();
         return false;
@@ -405,6 +416,17 @@ export class OutboxSender {
       if (entries.length >= ROUND_ENTRIES_MAX || bytes >= requestBytes) break;
     }
     return entries.slice(0, Math.max(first.length, ROUND_ENTRIES_MAX));
+  }
+
+  /** Entries that are sent again do not wait, because their times are not those by which other senders go. */
+  async #admitted(entries: readonly OutboxEntry[]): Promise<readonly OutboxEntry[]> {
+    if (this.gate === undefined || entries.length === 0) return entries;
+    const { again } = this.#ledger;
+    const timesMs = entries.map(({ record }, at) => (at < again.length ? 0 : record.timestampMs));
+    const reach = (): Promise<unknown> => this.#upstream.survey([], false);
+    const count = await this.gate(timesMs, reach);
+    if (this.#abort.aborted) throw this.#abort.reason;
+    return entries.slice(0, count);
   }
 
   /** Reads entries by local offset. */

@@ -17,6 +17,7 @@ import { loadedAtLast } from './loaded.ts';
 import type * as LocalBus from './local-bus.ts';
 import type { LocalBroker } from './local-bus.ts';
 import type { OpenBusOptions } from './options.ts';
+import type { UserStores } from './outbox-order.ts';
 import { PatientCluster } from './patient-cluster.ts';
 import type { EarlyCalls, earlyCalls } from './stand-in.ts';
 
@@ -41,6 +42,8 @@ export abstract class LateBus {
   /** Resolves when the broker has answered. Undefined before the first use, and after a failure. */
   protected opening: Promise<Bus> | undefined;
   protected onLocalTopic: ((topic: string) => void) | undefined;
+  /** @internal */
+  protected abstract readonly stores: UserStores;
   protected readonly changes = new Listeners();
   readonly #options: OpenBusOptions;
   readonly #guard: UserGuard;
@@ -146,7 +149,7 @@ export abstract class LateBus {
   protected open(): Promise<Bus> {
     if (this.opening !== undefined) return this.opening;
     this.opening = (this.#starting = this.#start()).then((broker) =>
-      broker.open(this.cluster, this.#options, {
+      broker.open(this.cluster, this.#options, this.stores, {
         before: () => this.leave(),
         after: () => this.stop(),
       }),

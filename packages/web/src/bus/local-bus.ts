@@ -15,6 +15,7 @@ import type { SharedBroker } from '../worker/share-broker.ts';
 import { BrokerReport } from './broker-report.ts';
 import { loaded } from './loaded.ts';
 import type { OpenBusOptions } from './options.ts';
+import type { UserStores } from './outbox-order.ts';
 import { untilOpen } from './until-open.ts';
 import type { Uplink } from './uplink.ts';
 
@@ -70,6 +71,7 @@ export class LocalBroker {
   async open(
     local: Cluster,
     { upstream, network, credentials }: OpenBusOptions,
+    stores: UserStores,
     closing: Readonly<Record<'before' | 'after', () => Promise<unknown>>>,
   ): Promise<Bus> {
     const guard = this.#guard;
@@ -77,7 +79,7 @@ export class LocalBroker {
       await local.metadata({ topics: [] });
       if (upstream === undefined) return;
       const { Uplink } = await loaded('the connection to the server', import('./uplink.ts'));
-      const server = { name: guard.storageName, local, upstream, network };
+      const server = { name: guard.storageName, local, upstream, network, stores };
       this.uplink = await Uplink.open({ ...server, credentials: credentials && guard.credentials });
     });
     guard.checkRegister();

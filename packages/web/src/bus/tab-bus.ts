@@ -10,7 +10,7 @@ import type { AbortSignalLike } from '@odradek/ports';
 import { checkOptions, rejectBadOptions } from '@odradek/ports/options';
 import type { RefusedWrite, Room } from '@odradek/rooms/client';
 import { IdlePreload } from '../idle-preload.ts';
-import { Composed } from '../listeners.ts';
+import { Composed, toConsole } from '../listeners.ts';
 import { isWantedBy, SELECTION_OPTIONS, toSelection } from '../mirror/selection.ts';
 import type { MirrorSelection } from '../mirror/selection.ts';
 import { originStorage } from '../origin-storage.ts';
@@ -25,6 +25,7 @@ import { countRoomsOf, hasBroker, readerOf, reportRefused } from './further-buse
 import { LateBus } from './late-bus.ts';
 import { loaded } from './loaded.ts';
 import type { OpenBusOptions } from './options.ts';
+import type { UserStores } from './outbox-order.ts';
 import type { ResumeOptions } from './shared-sender.ts';
 import { tabSnapshotOf } from './tab-report.ts';
 import type { StorageReport } from './tab-report.ts';
@@ -68,6 +69,8 @@ export class TabBus extends LateBus {
   readonly #checks = setInterval(() => void this.#check(), CHECK_MS);
   /** The buses of the user's further stores. */
   readonly #further = new Set<TabBus>();
+  /** @internal */
+  protected readonly stores: UserStores;
   #rooms: PageRooms | undefined;
   #preload: IdlePreload | undefined;
   #storage: StorageReport = { usageBytes: undefined, quotaBytes: undefined, isPersisted: false };
@@ -81,7 +84,12 @@ export class TabBus extends LateBus {
   ): Promise<TabBus> {
     const reader = readerOf(options, ofRooms?.storeReaderOf(options.rooms));
     return openAsUser<TabBus>(options, isLate, reader, async (data, main) => {
-      const bus = new TabBus(main ? { ...options, mirror: undefined } : options, data, ofRooms);
+      const bus = new TabBus(
+        main ? { ...options, mirror: undefined } : options,
+        data,
+        ofRooms,
+        main,
+      );
       try {
         const client = isLate ? undefined : bus.open();
         bus.#rooms = await ofRooms?.PageRooms.open(
@@ -100,12 +108,27 @@ export class TabBus extends LateBus {
     });
   }
 
-  private constructor(options: OpenBusOptions, data: UserData, ofRooms?: typeof BusRooms) {
+  private constructor(
+    options: OpenBusOptions,
+    data: UserData,
+    ofRooms?: typeof BusRooms,
+    main?: TabBus,
+  ) {
     super(options, data.guard, ofRooms?.earlyCalls);
     this.name = options.name;
     this.storageName = data.guard.storageName;
     this.#data = data;
     this.#ofRooms = ofRooms;
+    const { guard } = data;
+    this.stores = main?.stores ?? {
+      mayBeSeveral: () =>
+        guard.user === undefined
+          ? !!options.credentials
+          : guard.furtherStores.some((it) => it.store.user),
+      look: async () => (await data.whenFurther).lookAgain(),
+      uplinks: () => [this, ...this.#further].flatMap((bus) => bus.broker?.uplink ?? []),
+      report: options.onError ?? toConsole,
+    };
     data.parts.push({ unsent: () => this.#unsent(), stop: () => this.stop() });
     for (const subscribe of [data.subscribe, this.changes.add]) subscribe(this.#status.changed);
   }

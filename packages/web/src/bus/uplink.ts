@@ -13,6 +13,7 @@ import type { Credentials } from '../credentials/token-source.ts';
 import { Listeners } from '../listeners.ts';
 import type { BusNetwork } from './bus-network.ts';
 import { loaded } from './loaded.ts';
+import { gateOf, type UserStores } from './outbox-order.ts';
 import { SharedSender } from './shared-sender.ts';
 import type { SenderProblems } from './shared-sender.ts';
 import { parseUpstream } from './upstream-address.ts';
@@ -32,6 +33,7 @@ export interface UplinkOptions {
   readonly upstream: string | readonly string[];
   readonly network: BusNetwork | undefined;
   readonly credentials: Credentials | undefined;
+  readonly stores: UserStores;
 }
 
 /** The records that wait for the server, and why they are not sent. */
@@ -59,7 +61,7 @@ export class Uplink {
   readonly subscribe = this.#listeners.add;
 
   static async open(options: UplinkOptions): Promise<Uplink> {
-    const { name, local, upstream, network, credentials } = options;
+    const { local, upstream, network, credentials } = options;
     const { bootstrap, ...address } = parseUpstream(upstream);
     const direct = createBrowserClientHost(address);
     const host = { ...direct, dial: network?.through('server', direct.dial) ?? direct.dial };
@@ -75,20 +77,22 @@ export class Uplink {
     const server = login
       ? new login.AuthenticatedCluster(host, { bootstrap, credentials })
       : new Cluster(host, { bootstrap });
-    return new Uplink(name, local, server, outbox);
+    return new Uplink(options, server, outbox);
   }
 
-  private constructor(name: string, local: Cluster, server: Cluster, outbox: Outbox) {
+  private constructor({ name, local, stores }: UplinkOptions, server: Cluster, outbox: Outbox) {
     this.outbox = outbox;
     this.server = server;
+    const gate = gateOf(this, server, stores);
     this.sender = new SharedSender({
       name,
       clock: local.host.clock,
-      begin: () =>
-        new OutboxSender(local, server, {
-          mayCreateTopics: true,
-          onTopicFound: (topic) => this.sender.announce(topic),
-        }),
+      begin: () => {
+        const onTopicFound = (topic: string): void => this.sender.announce(topic);
+        const sender = new OutboxSender(local, server, { mayCreateTopics: true, onTopicFound });
+        sender.gate = gate;
+        return sender;
+      },
       changed: this.#listeners.call,
     });
     let clearedAtMs: number | undefined;
