@@ -74,13 +74,16 @@ export function SignIn({ lastUser, unsent = 0, onSignedIn }) {
 export function SignOut({ rooms, unsent }) {
   const dialog = useRef(null);
   const [failure, setFailure] = useState('');
+  // These rooms may have changes that a restore of the server has lost.
+  const [unverified, setUnverified] = useState(0);
   async function signOut() {
     try {
       await post('/sign-out');
-      await rooms.signOut({ discardUnsent: unsent });
+      await rooms.signOut({ discardUnsent: unsent + unverified });
       localStorage.removeItem('user');
     } catch (error) {
       setFailure(error.message);
+      setUnverified(error.unverified ?? 0);
       dialog.current.showModal();
     }
   }
@@ -89,7 +92,7 @@ export function SignOut({ rooms, unsent }) {
       <button
         className="quiet"
         title="Sign out"
-        onClick={() => (unsent > 0 ? dialog.current.showModal() : signOut())}
+        onClick={() => (unsent + unverified > 0 ? dialog.current.showModal() : signOut())}
       >
         <LogOut />
         <span className="for-screen-readers">Sign out</span>
@@ -105,7 +108,7 @@ export function SignOut({ rooms, unsent }) {
           )}
           <button className="primary">Stay signed in</button>
           <button type="button" onClick={signOut}>
-            {unsent > 0 ? 'Delete and sign out' : 'Try again'}
+            {unsent + unverified > 0 ? 'Delete and sign out' : 'Try again'}
           </button>
         </form>
       </dialog>

@@ -1,6 +1,6 @@
 /** The session is a cookie that scripts cannot read. The page remembers only whose it is, so that it can start offline. */
 import { createAuthClient } from 'better-auth/client';
-import type { Rooms, Store } from 'odradek/app';
+import { UnsentRecords, type Rooms, type Store } from 'odradek/app';
 import { dismiss } from '../shell/problem.ts';
 
 const KEY = 'tracker user';
@@ -57,7 +57,11 @@ export async function signUp(login: Login, name: string, inviteCode: string): Pr
 /** Needs the server, because otherwise the cookie would stay valid. Deletes the user's data from this browser. */
 export async function signOut(rooms: Rooms, discardUnsent: number): Promise<void> {
   await dataOf(auth.signOut());
-  await rooms.signOut({ discardUnsent });
+  await rooms.signOut({ discardUnsent }).catch((error: unknown) => {
+    const question = 'The server has not confirmed all your changes. Sign out all the same?';
+    if (!(error instanceof UnsentRecords && confirm(question))) throw error;
+    return rooms.signOut({ discardUnsent: error.count });
+  });
   remember(undefined);
 }
 
