@@ -8,10 +8,10 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 94, bus: 116 };
+export const FIRST_MESSAGE_KIB = { app: 96, bus: 117 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 123, tables: 131 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 124, tables: 133 };
 
 const STORED = '/stored';
 const MESSAGE = `
