@@ -6,7 +6,7 @@ export type { Notice, NoticeKind, RecordRange } from './notice.ts';
 export { Outbox, OutboxFull } from './outbox.ts';
 export type { AppendOptions, Appended, OutboxOptions } from './outbox.ts';
 export { OutboxSender } from './outbox-sender.ts';
-export type { OutboxSenderOptions, SendGate } from './outbox-sender.ts';
+export type { OutboxSenderOptions } from './outbox-sender.ts';
 export { OtherCluster } from './planner.ts';
 export { SenderFenced } from './journal.ts';
 export type { SentFate } from './uncopied.ts';

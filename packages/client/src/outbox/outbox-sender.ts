@@ -31,6 +31,7 @@ import { outboxSenderMachine } from './outbox-sender.machine.ts';
 import { Planner } from './planner.ts';
 import { toLetter } from './refused.ts';
 import { RESUME_OPTIONS, type ResumeOptions } from './resume-options.ts';
+import { sendGates } from './send-gate.ts';
 import { SentCheck, noticeOfLosses } from './sent-check.ts';
 import type { Loss, Signs } from './sent-check.ts';
 import { ServerClock } from './server-clock.ts';
@@ -66,15 +67,6 @@ export interface OutboxSenderOptions {
   /** The pauses between attempts: half a second after the first failure, up to 30 seconds. */
   readonly retry?: Partial<Pick<RetryPolicy, 'backoffMs' | 'backoffMaxMs'>>;
 }
-
-/**
- * @internal Resolves with how many of the next records may be sent, which is at least one. `reach` rejects unless the
- * server answers.
- */
-export type SendGate = (
-  timesMs: readonly number[],
-  reach: () => Promise<unknown>,
-) => Promise<number>;
 
 const SENDER_OPTIONS: OptionTable<OutboxSenderOptions> = {
   name: 'string',
@@ -124,8 +116,6 @@ export class OutboxSender {
   readonly actor: Actor<typeof outboxSenderMachine>;
   /** The topics of the outbox on the local broker. */
   readonly topics: OutboxTopics;
-  /** @internal Can make records wait for those of another outbox. */
-  gate: SendGate | undefined;
   readonly #local: Cluster;
   readonly #upstream: Upstream;
   readonly #log: ServerLog;
@@ -420,11 +410,12 @@ export class OutboxSender {
 
   /** Entries that are sent again do not wait, because their times are not those by which other senders go. */
   async #admitted(entries: readonly OutboxEntry[]): Promise<readonly OutboxEntry[]> {
-    if (this.gate === undefined || entries.length === 0) return entries;
+    const gate = sendGates.get(this);
+    if (gate === undefined || entries.length === 0) return entries;
     const { again } = this.#ledger;
     const timesMs = entries.map(({ record }, at) => (at < again.length ? 0 : record.timestampMs));
     const reach = (): Promise<unknown> => this.#upstream.survey([], false);
-    const count = await this.gate(timesMs, reach);
+    const count = await gate(timesMs, reach);
     if (this.#abort.aborted) throw this.#abort.reason;
     return entries.slice(0, count);
   }

@@ -3,9 +3,18 @@
  * cannot replace a newer one, a record waits while another store has an earlier one. rooms/store-order.ts does this for rooms.
  */
 import type { Cluster } from '@odradek/client';
-import type { SendGate } from '@odradek/client/outbox';
+import type { SendGate } from '@odradek/client/send-gate';
 import { within } from '../timing.ts';
-import type { Uplink } from './uplink.ts';
+
+/** What matters here of the class in uplink.ts. */
+interface Uplink {
+  readonly sender: { resume(): void };
+  getSnapshot(): {
+    readonly oldestTimestampMs: number | undefined;
+    readonly stalled: string | undefined;
+  };
+  subscribe(listener: () => void): () => void;
+}
 
 /** The stores of a bus's user. */
 export interface UserStores {

@@ -7,6 +7,7 @@ import { Cluster } from '@odradek/client';
 import type { ProducerRecord, WaitOptions } from '@odradek/client';
 import { Outbox, OutboxSender } from '@odradek/client/outbox';
 import type { AppendOptions, Appended, BacklogSnapshot, Fate } from '@odradek/client/outbox';
+import { sendGates } from '@odradek/client/send-gate';
 import { withoutQuery } from '@odradek/ports/errors';
 import { createBrowserClientHost } from '../client-host.ts';
 import type { Credentials } from '../credentials/token-source.ts';
@@ -90,7 +91,7 @@ export class Uplink {
       begin: () => {
         const onTopicFound = (topic: string): void => this.sender.announce(topic);
         const sender = new OutboxSender(local, server, { mayCreateTopics: true, onTopicFound });
-        sender.gate = gate;
+        sendGates.set(sender, gate);
         return sender;
       },
       changed: this.#listeners.call,

@@ -1,10 +1,9 @@
 /** All that the rest of the client knows about files. Every page downloads this module, and none of the others in this folder. */
 import type { Random } from '@odradek/ports';
-import type { Unsent } from '../front/publisher.ts';
 import type { ToFront } from '../link.ts';
 import { countRooms, readHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
-import type { Entry } from './format.ts';
+import type { Unsent } from '../unsent.ts';
 
 /** Where a client sends and stores its files. Without `storageName` and `storage`, they stay in memory. */
 export interface FileHome {
@@ -78,7 +77,10 @@ export const hasResentWrites = async (outbox: RoomStorage): Promise<boolean> =>
  * @param hasResent - the result of `hasResentWrites`
  */
 export async function countDoubtedFiles(storage: RoomStorage, hasResent: boolean): Promise<Unsent> {
-  const cached = (await storage.transact('read', (it) => it.list(CACHED))) as Entry[];
+  const cached = (await storage.transact('read', (it) => it.list(CACHED))) as {
+    room: string;
+    hadRecord?: boolean;
+  }[];
   const doubted = hasResent
     ? { unverified: countRooms(cached) }
     : { unchecked: countRooms(cached.filter((it) => it.hadRecord !== undefined)) };

@@ -23,6 +23,7 @@ import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
+import type { Unsent } from '../unsent.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
@@ -430,16 +431,6 @@ export class Publisher {
       'the outbox of rooms is full: wait for `flush`, and discard the refused writes',
     );
   }
-}
-
-/** What a sign-out would delete. */
-export interface Unsent {
-  readonly pending: number;
-  readonly refused: number;
-  /** The rooms that are not checked although a loss is known, or although a connected server was asked. */
-  readonly unverified?: number;
-  /** The rooms that nobody could be asked about. Nothing points to a loss there. */
-  readonly unchecked?: number;
 }
 
 /** For a storage whose kept writes nobody verifies. */

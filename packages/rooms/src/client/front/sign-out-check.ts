@@ -5,7 +5,7 @@
 import type { ToFront } from '../link.ts';
 import { countRooms } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
-import type { Unsent } from './publisher.ts';
+import type { Unsent } from '../unsent.ts';
 import type { FrontContext } from './room.ts';
 import { Waiting } from './waiting.ts';
 

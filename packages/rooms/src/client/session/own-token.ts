@@ -1,7 +1,7 @@
 /** A token in the address can choose the app and the user. This decides whether a client with a new token may use a storage. */
-import type { UnsentFiles } from '../files/hook.ts';
 import { APP, readApp, readHead, type Head, type StoredApp } from '../storage/format.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
+import type { Unsent } from '../unsent.ts';
 import { askForApp, askForLogin, type Asking } from './ask-server.ts';
 import {
   ISSUER,
@@ -20,7 +20,7 @@ export interface TokenClaim extends Asking {
   /** Whether an ended client has left writes that are not in the storage yet. */
   readonly hasLeftWrites?: () => boolean;
   /** Counts the files that the device has for this storage, and that no server has. They count as writes do. */
-  readonly unsentFiles?: () => Promise<UnsentFiles | undefined>;
+  readonly unsentFiles?: () => Promise<Unsent | undefined>;
   /** The ids of the apps to which this address has led, so that its server is not asked again after each reconnect. */
   readonly reachedApps?: Set<string | undefined>;
   /** The user whose storage it is, if the client knows that without the storage. */
