@@ -19,6 +19,7 @@ export function install(openRooms, files) {
     resume: () => rooms.resume(),
     follow: () => watched(room.timeline('messages')).messages.length,
     flush: () => files.uploads(rooms).flush(),
+    attach: (text) => files.attach(room, new Blob([text])),
     /** `content` is a text, or a number of bytes that no browser can compress. */
     async send(content, type = 'image/jpeg') {
       const parts = typeof content === 'string' ? [content] : [noise(content)];

@@ -360,6 +360,22 @@ it('sends no request of files to another app that has borrowed the storage', asy
   await context.close();
 });
 
+it('keeps a draft from another url until a server answers there, and then refuses it', async () => {
+  const { url } = link;
+  link.url = `${url}s`;
+  const first = await visit('app');
+  await call(first, 'attach', 'draft');
+  await first.close();
+  link.url = `${url}ss`;
+  const unanswered = await visit('app');
+  await poll(unanswered, 'status').toMatchObject({ isDurable: false });
+  await unanswered.close();
+  link.url = url;
+  const corrected = await visit('app');
+  await poll(corrected, 'uploads').toMatchObject([{ state: 'failed' }]);
+  expect(await call(corrected, 'errors')).toEqual(['OtherApp']);
+});
+
 it("neither sends nor loses a file while the cookie is another user's", async () => {
   const logIn = (value: string) => context.addCookies([{ name: 'user', value, url: site.origin }]);
   await logIn('ann');

@@ -86,6 +86,25 @@ describe('an upload', () => {
     expect(server.statuses.get(file.key)).toBe('ready');
   });
 
+  it('is not named to the server after the stored note of a takeover, unless a write of that time has it', async () => {
+    ann.setOnline(false);
+    const [refused, written] = [await ann.attach(10), await ann.attach(20)];
+    const note = { count: 1, written: [written.ref.id] };
+    await ann.outbox.transact('strict', async (all) => all.put('takeovers', 0, note));
+    const later = await ann.attach(30);
+    const named = new Set<string>();
+    const status = server.status.bind(server);
+    server.status = (request, signal) => {
+      for (const { key } of request.files) named.add(key);
+      return status(request, signal);
+    };
+    for (const file of [refused, written, later]) server.expect(file);
+    ann.setOnline(true);
+    await server.pass(120);
+    expect([server.counts.sent, named]).toEqual([50, new Set([written.key, later.key])]);
+    expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
+  });
+
   it('gives way to a small file on a slow link', async () => {
     server.onChunk = (_file, _offset, length) =>
       new Promise<void>((resolve) => server.clock.setTimeout(resolve, length / 50));

@@ -155,5 +155,5 @@ it('writes offline, sends after a restart, shows its copies offline, and signs o
   await second.rooms.close();
   const third = await start(offline);
   await expect.poll(third.shown).toEqual(expected);
-  expect([await third.rooms.signOut(), errors]).toEqual([{ isErased: true }, []]);
+  expect([await third.rooms.signOut(), errors]).toEqual([{ isErased: true, unchecked: 1 }, []]);
 });
