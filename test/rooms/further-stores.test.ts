@@ -370,9 +370,16 @@ describe('the records for `upstream` of two stores', () => {
     await using context = await patientContext(browser);
     await using stage = await start(context, 'upstream-stuck');
     const { tab, guest, upstream, stored } = stage;
-    // The guest page stays the sender of its store, and reaches no server.
-    await publish(guest, 0);
+    // The guest page reaches no server. It stays the sender of its own store, but must have closed the other one.
     await tab.close();
+    await guest.evaluate('app.opened.flush()');
+    await expect
+      .poll(() =>
+        guest.evaluate(`navigator.locks.query().then(({ held }) =>
+          held.filter(({ name }) => name.endsWith('/outbox')).length)`),
+      )
+      .toBe(1);
+    await publish(guest, 0);
     const later = await site.visit(context, 'bus');
     await later.evaluate(`app.open('ann', 'upstream-stuck', {
       upstream: '${upstream}', onError: (error) => (globalThis.reported = error.message) })`);
