@@ -92,15 +92,11 @@ describe('an upload', () => {
     const note = { count: 1, written: [written.ref.id] };
     await ann.outbox.transact('strict', async (all) => all.put('takeovers', 0, note));
     const later = await ann.attach(30);
-    const named = new Set<string>();
-    const status = server.status.bind(server);
-    server.status = (request, signal) => {
-      for (const { key } of request.files) named.add(key);
-      return status(request, signal);
-    };
+    const status = vi.spyOn(server, 'status');
     for (const file of [refused, written, later]) server.expect(file);
     ann.setOnline(true);
     await server.pass(120);
+    const named = new Set(status.mock.calls.flatMap(([{ files }]) => files.map(({ key }) => key)));
     expect([server.counts.sent, named]).toEqual([50, new Set([written.key, later.key])]);
     expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
   });
