@@ -86,6 +86,21 @@ describe('an upload', () => {
     expect(server.statuses.get(file.key)).toBe('ready');
   });
 
+  it('is not named to the server after the stored note of a takeover, unless a write of that time has it', async () => {
+    ann.setOnline(false);
+    const [refused, written] = [await ann.attach(10), await ann.attach(20)];
+    const note = { count: 1, written: [written.ref.id] };
+    await ann.outbox.transact('strict', async (all) => all.put('takeovers', 0, note));
+    const later = await ann.attach(30);
+    const status = vi.spyOn(server, 'status');
+    for (const file of [refused, written, later]) server.expect(file);
+    ann.setOnline(true);
+    await server.pass(120);
+    const named = new Set(status.mock.calls.flatMap(([{ files }]) => files.map(({ key }) => key)));
+    expect([server.counts.sent, named]).toEqual([50, new Set([written.key, later.key])]);
+    expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
+  });
+
   it('gives way to a small file on a slow link', async () => {
     server.onChunk = (_file, _offset, length) =>
       new Promise<void>((resolve) => server.clock.setTimeout(resolve, length / 50));
@@ -136,14 +151,23 @@ describe('an upload', () => {
     expect(server.counts.asked).toBe(asked);
   });
 
-  it('does not hold up a sign-out if the server gives no status', async () => {
+  it('counts for a sign-out if the server gives no status', async () => {
     await uploaded(10);
     server.onStatus = () => new Promise(() => {});
     ann.reconnect();
     const counted = ann.front.verifiedUnsent();
     await server.pass(6);
-    expect(await counted).toMatchObject({ pending: 0, unverified: 0 });
+    expect(await counted).toMatchObject({ pending: 0, unverified: 1 });
     expect(ann.errors).toMatchObject([{ errorName: 'Unavailable' }]);
+  });
+
+  it.each(['the network', 'the login'])('is unchecked at a sign-out without %s', async (lack) => {
+    await uploaded(10);
+    server.onStatus = () => Promise.reject(new HttpFailure(401, 'the session has ended'));
+    if (lack === 'the network') ann.setOnline(false);
+    else ann.reconnect();
+    const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
+    expect(counted).toEqual({ pending: 0, refused: 0, unverified: 0, unchecked: 1 });
   });
 
   it('lets a sign-out count a write that is made during its check', async () => {

@@ -31,6 +31,7 @@ import { outboxSenderMachine } from './outbox-sender.machine.ts';
 import { Planner } from './planner.ts';
 import { toLetter } from './refused.ts';
 import { RESUME_OPTIONS, type ResumeOptions } from './resume-options.ts';
+import { sendGates } from './send-gate.ts';
 import { SentCheck, noticeOfLosses } from './sent-check.ts';
 import type { Loss, Signs } from './sent-check.ts';
 import { ServerClock } from './server-clock.ts';
@@ -252,7 +253,7 @@ export class OutboxSender {
 
   async #makePlan(): Promise<boolean> {
     for (;;) {
-      const entries = await this.#nextEntries();
+      const entries = await this.#admitted(await this.#nextEntries());
       if (entries.length === 0) {
         this.#sentCheck.paused();
         return false;
@@ -405,6 +406,18 @@ export class OutboxSender {
       if (entries.length >= ROUND_ENTRIES_MAX || bytes >= requestBytes) break;
     }
     return entries.slice(0, Math.max(first.length, ROUND_ENTRIES_MAX));
+  }
+
+  /** Entries that are sent again do not wait, because their times are not those by which other senders go. */
+  async #admitted(entries: readonly OutboxEntry[]): Promise<readonly OutboxEntry[]> {
+    const gate = sendGates.get(this);
+    if (gate === undefined || entries.length === 0) return entries;
+    const { again } = this.#ledger;
+    const timesMs = entries.map(({ record }, at) => (at < again.length ? 0 : record.timestampMs));
+    const reach = (): Promise<unknown> => this.#upstream.survey([], false);
+    const count = await gate(timesMs, reach);
+    if (this.#abort.aborted) throw this.#abort.reason;
+    return entries.slice(0, count);
   }
 
   /** Reads entries by local offset. */

@@ -1,4 +1,5 @@
 /** Tests how a page that has kept writes in many rooms verifies them, in virtual time. */
+import { linkDirectly } from '@odradek/rooms/client';
 import type { RoomFront, StorageTransaction, ToFront } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
 import { backUp } from '../testing/backups.ts';
@@ -7,6 +8,20 @@ import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
 
 const roomOf = (number: number): string => `team/${number}`;
+
+const askAboutUnservedTopic =
+  (room: string): ClientPage['onConnection'] =>
+  (connection) => {
+    const send = connection.send.bind(connection);
+    connection.send = (chunks) =>
+      send(
+        chunks.map((chunk) => {
+          const text = Buffer.from(chunk).toString('latin1');
+          const lane = `"room":"${room}","topic":"messages"`;
+          return Buffer.from(text.replace(lane, lane.replace('messages', 'unserved')), 'latin1');
+        }),
+      );
+  };
 
 /** Ann is offline, and has one kept write in each room. The backup has those of the first `intact` rooms. */
 async function start(count: number, intact = 0) {
@@ -86,6 +101,28 @@ describe('after a restore', () => {
     const { pending } = await world.result(front.verifiedUnsent());
     expect((await missing()).length).toBeLessThanOrEqual(pending);
   });
+
+  it.each(['an open tab', 'a new tab'])(
+    'a first attempt to connect that hangs is begun again for a sign-out in %s',
+    async (tab) => {
+      const { world, page, front, missing } = await start(3);
+      page.crash();
+      page.setOffline(false);
+      let attempts = 0;
+      const session = await page.lead({
+        credentials: () => (attempts++ === 0 ? new Promise(() => {}) : Promise.resolve('ann')),
+      });
+      await world.wait(2_000);
+      page.session = undefined;
+      const signingOut = tab === 'a new tab' ? page.front() : front;
+      const counting = signingOut.verifiedUnsent();
+      await world.wait(10);
+      if (signingOut !== front) linkDirectly(signingOut, session);
+      const { pending } = await world.result(counting);
+      expect(attempts).toBe(2);
+      expect((await missing()).length).toBeLessThanOrEqual(pending);
+    },
+  );
 
   it('a page that signs out without a network waits only for that attempt', async () => {
     const { world, front } = await start(3);
@@ -238,17 +275,7 @@ describe('after a restore', () => {
 
   it('`flush` finds the loss if the server lacks the topic of the newest write', async () => {
     const { world, page, front, comeBack, missing } = await start(20);
-    page.onConnection = (connection) => {
-      const send = connection.send.bind(connection);
-      connection.send = (chunks) =>
-        send(
-          chunks.map((chunk) => {
-            const text = Buffer.from(chunk).toString('latin1');
-            const lane = `"room":"${roomOf(19)}","topic":"messages"`;
-            return Buffer.from(text.replace(lane, lane.replace('messages', 'unserved')), 'latin1');
-          }),
-        );
-    };
+    page.onConnection = askAboutUnservedTopic(roomOf(19));
     await comeBack();
     await world.result(front.flush());
     expect(await missing()).toEqual([roomOf(19)]);
@@ -392,6 +419,59 @@ describe('after a restore', () => {
   });
 });
 
+describe('with more than 1,000 rooms', () => {
+  /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
+  async function startWithForgotten(intact: number) {
+    const { world } = await startTestWorld();
+    const page = new ClientPage(world, 'ann');
+    const front = page.front();
+    const write = (from: number, to: number): Promise<void> => {
+      for (const n of numbers(to).slice(from))
+        void front.room(roomOf(n)).publish(messages, { value: 'x' });
+      return world.result(front.flush());
+    };
+    await page.lead();
+    await write(0, intact);
+    const restore = await backUp(world);
+    for (let n = intact; n < 5; n++) await write(n, n + 1);
+    await write(Math.max(5, intact), 1005);
+    const { bytes } = (await page.storage.transact('read', (it) => it.get('kept head', 0))) as {
+      bytes: number;
+    };
+    page.crash();
+    await page.lead({ copyBytes: 4 * bytes });
+    await write(1005, 1010);
+    page.setOffline(true);
+    await restore();
+    async function reconnect(): Promise<unknown> {
+      page.crash();
+      page.setOffline(false);
+      await page.lead();
+      await world.wait(150_000);
+      page.setOffline(true);
+      return page.errors.splice(0);
+    }
+    return { world, page, front, reconnect };
+  }
+
+  it('the loss of a forgotten write is reported once', async () => {
+    const { reconnect } = await startWithForgotten(3);
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room: roomOf(4) }]);
+    expect(await reconnect()).toEqual([]);
+  });
+
+  it('nothing is reported if the restore has lost only later writes', async () => {
+    const { reconnect } = await startWithForgotten(5);
+    expect(await reconnect()).toEqual([]);
+  });
+
+  it('a loss is reported if the room of the newest forgotten write was deleted', async () => {
+    const { world, reconnect } = await startWithForgotten(3);
+    await world.result(world.servers[0]!.server!.room(roomOf(4)).delete());
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost' }]);
+  });
+});
+
 describe('without a loss', () => {
   const NOTHING = { pending: 0, refused: 0, unverified: 0 };
 
@@ -408,7 +488,8 @@ describe('without a loss', () => {
     const { world, front, rooms, comeBack, sent } = await start(100, 100);
     for (const expected of [[], rooms]) {
       const startMs = world.scheduler.nowMs;
-      expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+      const unchecked = expected === rooms ? undefined : 100;
+      expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked });
       expect(world.scheduler.nowMs - startMs).toBeLessThan(500);
       expect(sent('verify').sort()).toEqual([...expected].sort());
       await comeBack();
@@ -437,11 +518,46 @@ describe('without a loss', () => {
     expect(isFlushed).toBe(true);
   });
 
-  it('a sign-out goes on if the server does not answer', async () => {
-    const { world, front, comeBack, answerOnly } = await start(3, 3);
+  it.each([0, 1, 2])(
+    'a sign-out counts the other rooms if the server answers about %i of 3',
+    async (answers) => {
+      const { world, front, comeBack, answerOnly } = await start(3, 3);
+      answerOnly(answers);
+      await comeBack();
+      const unverified = 3 - answers;
+      expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unverified });
+    },
+  );
+
+  it('a sign-out goes on, with the number of unchecked rooms, if no attempt to connect ends', async () => {
+    const { world, page, front } = await start(3, 3);
+    page.crash();
+    await page.lead({ dial: () => new Promise(() => {}) });
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the connection ends during the check', async () => {
+    const { world, page, front, comeBack, answerOnly } = await start(3, 3);
     answerOnly(0);
     await comeBack();
-    expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
+    const counting = front.verifiedUnsent();
+    await world.wait(1_000);
+    page.setOffline(true);
+    expect(await world.result(counting)).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the server is too old to verify', async () => {
+    const { world, page, front, comeBack } = await start(3, 3);
+    page.hiddenFields = ['verifies'];
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 3 });
+  });
+
+  it('so it does if the server lacks the topic of a room', async () => {
+    const { world, page, front, comeBack } = await start(3, 3);
+    page.onConnection = askAboutUnservedTopic(roomOf(1));
+    await comeBack();
+    expect(await world.result(front.verifiedUnsent())).toEqual({ ...NOTHING, unchecked: 1 });
   });
 });
 
@@ -452,10 +568,13 @@ it('a tab does not wait for a session that tells nothing of its verification', a
   expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 30 });
   const asOfEarlierRelease = (message: ToFront): ToFront =>
     message.type === 'status'
-      ? { ...message, unverified: undefined, roomsAtRisk: undefined }
+      ? { ...message, unverified: undefined, roomsAtRisk: undefined, check: undefined }
       : message;
   const sessionEnd = page.session!.attach((all) => frontEnd.receive(all.map(asOfEarlierRelease)));
   const frontEnd: ReturnType<RoomFront['attach']> = front.attach(sessionEnd.receive);
   await world.result(front.flush());
-  expect(await world.result(front.verifiedUnsent())).toMatchObject({ unverified: 0 });
+  expect(await world.result(front.verifiedUnsent())).toMatchObject({
+    unverified: 0,
+    unchecked: 30,
+  });
 });

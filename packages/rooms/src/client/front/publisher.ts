@@ -9,12 +9,21 @@ import { checkOptions } from '@odradek/ports/options';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { noteClaims } from '../session/own-token.ts';
-import { KEPT_LANES, WRITES, countRooms, newHead, newWriter, readHead } from '../storage/format.ts';
+import {
+  KEPT_LANES,
+  WRITES,
+  countRooms,
+  newHead,
+  newWriter,
+  readHead,
+  readLastReceipts,
+} from '../storage/format.ts';
 import type { Head, KeptLane, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
+import type { Unsent } from '../unsent.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
 import { findNamed, withFinalNumbers, type NamedWrites } from './named-writes.ts';
@@ -204,13 +213,19 @@ export class Publisher {
   /** Counts in the storage, so the result includes what any tab has stored so far. */
   async unsent(): Promise<Unsent> {
     await this.#last;
-    return countUnsent(this.#options.storage);
+    const { unchecked: _, ...unsent } = await countUnsent(this.#options.storage);
+    return unsent;
   }
 
   /** Those with accepted writes that a restore could lose. */
-  async keptLanes(): Promise<KeptLane[]> {
-    const reading = this.#options.storage.transact('read', (it) => it.list(KEPT_LANES));
-    return (await reading.catch(storageFailed)) as KeptLane[];
+  async keptLanes(): Promise<Pick<KeptLane, 'room' | 'hasCalls'>[]> {
+    const [lanes, last] = await this.#options.storage
+      .transact('read', (it) => Promise.all([it.list(KEPT_LANES), readLastReceipts(it)]))
+      .catch(storageFailed);
+    return [
+      ...(lanes as KeptLane[]),
+      ...last.map(({ room, isCall }) => ({ room, hasCalls: isCall })),
+    ];
   }
 
   async flush(options?: WaitOptions): Promise<void> {
@@ -429,20 +444,13 @@ export class Publisher {
   }
 }
 
-interface Unsent {
-  readonly pending: number;
-  readonly refused: number;
-  /** Only if a loss is known: the rooms with kept writes. */
-  readonly unverified?: number;
-}
-
+/** For a storage whose kept writes nobody verifies. */
 export const countUnsent = (storage: RoomStorage): Promise<Unsent> =>
   storage
     .transact('read', async (transaction): Promise<Unsent> => {
       const { pending = 0, refused = 0, hasLoss } = (await readHead(transaction)) ?? {};
-      if (!hasLoss) return { pending, refused };
-      const unverified = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
-      return { pending, refused, unverified };
+      const rooms = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
+      return { pending, refused, [hasLoss ? 'unverified' : 'unchecked']: rooms };
     })
     .catch(storageFailed);
 

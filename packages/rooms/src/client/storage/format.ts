@@ -9,6 +9,8 @@ import type { StorageTransaction } from './storage.ts';
 const HEAD = 'head';
 /** Has one `StoredApp`. */
 export const APP = 'app';
+/** Has one `Takeovers`. */
+export const TAKEOVERS = 'takeovers';
 /** `StoredWrite` by sequence number. */
 export const WRITES = 'writes';
 /** `CopyHead` by `copyKeyOf`. */
@@ -17,6 +19,8 @@ export const COPIES = 'copies';
 export const KEPT = 'kept';
 export const KEPT_HEAD = 'kept head';
 export const KEPT_LANES = 'kept lanes';
+/** Has one value: the array of all `LastReceipt`s. */
+export const LAST_RECEIPTS = 'last receipts';
 /** Has a `FormerApp` at 0, and its kept writes at 1. */
 export const FORMER_APP = 'former app';
 /** `CopiedRecord` by offset (events) or by key (rows). */
@@ -86,6 +90,13 @@ export interface StoredApp {
   readonly isTokenStrict?: boolean | undefined;
   /** As from `claimsOf`, of the last confirmed address that has had any. Their names can be among `varying`. */
   readonly claims?: readonly string[] | undefined;
+}
+
+/** How often the storage has passed to what may be another app (takeovers.ts). */
+export interface Takeovers {
+  readonly count: number;
+  /** The ids of the files that pending and refused writes referred to at the last time. */
+  readonly written: readonly string[];
 }
 
 /** An app that a new one has replaced at its address. It may still be restored from a backup. */
@@ -195,6 +206,16 @@ export interface KeptLane {
   readonly restartedMs?: number | undefined;
   readonly keptAtMs: number;
 }
+
+/** The newest receipt in the lanes of a topic that were forgotten because there were too many (last-receipts.ts). */
+export interface LastReceipt extends Pick<KeptLane, 'room' | 'topic' | 'keptAtMs'> {
+  readonly receipt: Receipt;
+  /** Whether it is the newest `droppedCall` instead. */
+  readonly isCall: boolean;
+}
+
+export const readLastReceipts = async (transaction: StorageTransaction): Promise<LastReceipt[]> =>
+  ((await transaction.get(LAST_RECEIPTS, 0)) as LastReceipt[] | undefined) ?? [];
 
 export const laneKeyOf = ({ room, topic }: Pick<NewWrite, 'room' | 'topic'>): string =>
   `${room}|${topic}`;
