@@ -50,3 +50,18 @@ it('shows a withheld file of 77614a1b only when the server knows it again', asyn
   await server.pass(1);
   expect([shown.snapshot.state, server.counts.fetched]).toEqual(['ready', 0]);
 });
+
+it('refuses only the draft from before a takeover of eb204cf6', async () => {
+  type Data = Tables & Record<'earlier' | 'later', RoomFile> & { outbox: Tables };
+  const data = await storedData<Data>('takeover-eb204cf6');
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', await storageOf(data));
+  await ann.outbox.transact('strict', async (transaction) => {
+    for (const [method, table, key, value] of data.outbox.calls)
+      transaction[method](table, key, value);
+  });
+  server.expect(data.earlier, data.later);
+  await server.pass(5);
+  expect([server.counts.sent, server.statuses.get(data.later.key)]).toEqual([20, 'ready']);
+  expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
+});

@@ -13,7 +13,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
-import { appOf, appWithCallsOf, appWithEventsOf } from './unnoted-restores/app.ts';
+import { appOf, appWithCallsOf, appWithEventsOf, appWithRoomsOf } from './unnoted-restores/app.ts';
 
 interface Stored {
   readonly disk: StoredFiles;
@@ -312,6 +312,15 @@ it('the resent writes that a page of 7cb72216 has counted are still known after 
   await world.result(front.room('team').publish('notes', { value: 'later' }));
   await world.result(front.flush());
   expect(await world.result(hasResentWrites(page.storage))).toBe(true);
+});
+
+it('a page of 80f2d277 reports the loss in the rooms that it has forgotten', async () => {
+  const { world, pageOf } = await open('last-receipts-80f2d277', appWithRoomsOf(product).app);
+  const page = await pageOf('ann');
+  page.front();
+  await page.lead();
+  await world.until(() => page.errors.some(({ message }) => message.includes('in other rooms')));
+  expect(page.errors).toMatchObject([{ errorName: 'RecordsLost' }]);
 });
 
 describe('the loss of a call that a page of 60fd350f has dropped at a denial', () => {

@@ -66,3 +66,23 @@ export async function makeWithheldFile(writeProgram) {
   await server.pass(2);
   return { calls, file };
 }
+
+/** A draft from before a takeover, and one from after it. */
+export async function makeTakeover(writeProgram) {
+  const { SmallStorage, TestServer, openDevice, prepareTakeover } = await import(
+    await writeProgram(`
+      export * from './test/rooms/devices/virtual-files.ts';
+      export { prepareTakeover } from './packages/rooms/src/client/storage/takeovers.ts';
+    `)
+  );
+  const calls = [];
+  const outbox = { calls: [] };
+  const ann = openDevice(new TestServer(), 'ann', recorded(new SmallStorage(), calls));
+  ann.setOnline(false);
+  const earlier = await ann.attach(10);
+  await recorded(ann.outbox, outbox.calls).transact('strict', async (it) =>
+    (await prepareTakeover(it))(),
+  );
+  const later = await ann.attach(20);
+  return { calls, outbox, earlier, later };
+}

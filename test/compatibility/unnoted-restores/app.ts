@@ -79,3 +79,14 @@ export function appWithCallsOf({ defineApp, mutation, topic }: typeof Product) {
   });
   return { app, tasks, touch, database, rules };
 }
+
+/** An app with any number of rooms. */
+export function appWithRoomsOf({ defineApp, topic }: typeof Product) {
+  const tasks = topic<string, Row>('tasks', { keep: 'latest', partitions: 1 });
+  const app = defineApp({
+    topics: { tasks },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: { ':name': { read: () => true, write: { tasks: () => true } } },
+  });
+  return { app, tasks };
+}

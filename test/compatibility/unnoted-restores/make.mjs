@@ -132,6 +132,7 @@ async function startStage(writeProgram, appName) {
 }
 
 const APPS = {
+  'last-receipts': 'appWithRoomsOf',
   'repeated-events': 'appWithEventsOf',
   'noted-proof': 'appWithEventsOf',
   'dropped-call': 'appWithCallsOf',
@@ -225,6 +226,22 @@ const FILLERS = {
     await accepted(ann.room.publish(notes, { value: 'lost' }));
     await restore();
     await visit(ann);
+  },
+
+  /** Ann has written in so many rooms that her page has forgotten the first, whose write is lost. */
+  async 'last-receipts'({ world, tasks, open, restore }) {
+    const { page, front } = await open('ann');
+    for (let n = 0; n < 1010; n++) {
+      void front.room(`room${n}`).publish(tasks, { key: 'a', value: {} });
+      if (n !== 1004) continue;
+      await world.result(front.flush());
+      const { bytes } = await page.storage.transact('read', (it) => it.get('kept head', 0));
+      page.crash();
+      // A quarter of this space is for kept writes.
+      await page.lead({ copyBytes: 4 * bytes });
+    }
+    await world.result(front.flush());
+    await restore();
   },
 
   /** Ann has made a call in a database, and was then denied the room. */
