@@ -1,6 +1,7 @@
 /**
  * A *premise* of a write is a pending write of the same browser that has changed one of its rows, or a row to which these
  * refer. If the earlier write makes a row private and is not stored, the later one must not put a secret into that row.
+ * Nor must it if the earlier write makes the row public, and is stored although the user has cancelled it.
  */
 import { hashOfText } from '../records/digest.ts';
 
@@ -18,6 +19,12 @@ export type RowPremise = readonly [
 export type RangePremise = readonly [first: number, count: number];
 
 export type Premise = RowPremise | RangePremise;
+
+/** A cancelled write that a server may have got. With only its sequence number, it may have changed anything. */
+export type Withdrawn = RowPremise | readonly [sequence: number];
+
+/** Writes are sent in their order, so it is enough to name the earliest cancelled ones. */
+export const WITHDRAWN_MAX = 8;
 
 /** Stands for a row's author among its fields. */
 export const AUTHOR_FIELD = '\0author';

@@ -2,7 +2,7 @@
  * What a tab had shown of a topic with a view when its user made a write. It travels as JSON in the write's `origin`. Without a view, a call has only `[boundMs, offset]` there, or the `[boundMs]` of another room or topic.
  * An update of a set has `[boundMs]` if it repeats what the room had at that time.
  */
-import type { Premise } from './premises.ts';
+import type { Premise, Withdrawn } from './premises.ts';
 
 /** A row that the tab had. The offset is -1 if it had it only from a pending write. */
 export type SeenRow = readonly [
@@ -32,7 +32,12 @@ export type Seen = readonly [
   /** The browser's last write that was refused because of a restore. A further restore may have lost that refusal. It is added when the write is sent. */
   lastUndone?: number,
   premises?: readonly Premise[],
+  withdrawn?: readonly Withdrawn[],
 ];
+
+/** Stands in front of the premises of a write that `resend()` has made, which says nothing about what its user had seen. */
+export const NOTHING_SEEN = [null, null, [], null, 0] as const;
+export type NothingSeen = typeof NOTHING_SEEN;
 
 /** Servers end the connection of a page that sends a longer one. */
 export const ORIGIN_LENGTH_MAX = 2048;

@@ -60,8 +60,8 @@ const BUGS: readonly RoomEdit[] = [
     what: 'a write lands on a public row because the pending write that hides it is cancelled',
     seed: 1,
     file: `${ROOMS}/server/admission/premises.ts`,
-    find: 'if (premises === undefined) return undefined;',
-    replace: 'if (PLANTED || premises === undefined) return undefined;',
+    find: 'if (named === undefined) return undefined;',
+    replace: 'if (PLANTED || named === undefined) return undefined;',
   },
 ];
 

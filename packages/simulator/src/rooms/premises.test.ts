@@ -7,7 +7,7 @@ import { childOf, mutation, query, refuse, table, topic } from '@odradek/rooms/s
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
-import { ClientPage, watched } from '../testing/client-page.ts';
+import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
 
 interface Row {
   isPrivate?: boolean;
@@ -38,13 +38,19 @@ const hide = mutation('hide', {
     tx.isServer ? refuse('only an admin may do that') : tx.update('a', { isPrivate: true }),
 });
 
+const inDatabase = mutation('outside', {
+  ...options,
+  run: (tx, title) => tx.update('a', { title }),
+});
+const share = mutation('share', { ...options, run: (tx) => tx.update('a', { isPrivate: false }) });
+
 const isVisible = (id: string, value: Row): boolean => !value.isPrivate || id !== 'cat';
 
 /** Bob is offline, and his page shows the rows. The servers refuse a row with `isBad`, and each call of `hide`. */
 async function start({ isOpaque = false, show = showTables } = {}) {
   const outsideRuns: unknown[] = [];
   const outside: Mutation = {
-    ...mutation('outside', { ...options, run: (tx, title) => tx.update('a', { title }) }),
+    ...inDatabase,
     async runOutside({ guarded, args }: GuardedOutsideCall<unknown>) {
       const verdict = await guarded!(async () => ({ count: outsideRuns.push(args) }));
       return 'reason' in verdict ? verdict : { relayed: { result: '1' } };
@@ -58,7 +64,7 @@ async function start({ isOpaque = false, show = showTables } = {}) {
       'team/:id': {
         read: () => true,
         write: { tasks: isGood, notes: isGood, replies: isGood },
-        mutations: [rename, annotate, touchAll, idle, hide, outside],
+        mutations: [rename, annotate, touchAll, idle, hide, share, outside],
         view: {
           tasks: isOpaque
             ? ({ id }, { value }) => isVisible(id, value)
@@ -267,6 +273,129 @@ describe('a write behind a refused one that hides its row', () => {
     await comeBack();
     await run(update(room));
     expect(await comeBack()).toEqual(['NotAllowed']);
+  });
+});
+
+describe('a refused chain that is resent', () => {
+  const hidings: [string, Writing][] = [
+    ['an update', badHiding],
+    ['a call', (room) => room.mutate(hide, '')],
+  ];
+
+  describe.each(hidings)('behind %s that is refused again', (_, hiding) => {
+    it.each(SECRETS)('stays refused, however often: %s', async (_, write) => {
+      const { run, room, comeBack, shownTo, refused } = await start();
+      await run(hiding(room));
+      await run(write(room));
+      for (let round = 0; round < 3; round++) {
+        expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+        await run(Promise.all(refused.splice(0).map((it) => it.resend())));
+      }
+      await comeBack();
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    });
+  });
+
+  it.each(SECRETS)('is stored behind a new write that hides the row: %s', async (_, write) => {
+    const { run, room, page, comeBack, shownTo, refused } = await start();
+    await run(badHiding(room));
+    await run(write(room));
+    await comeBack();
+    page.setOffline(true);
+    await run(room.update(tasks, 'a', { isPrivate: true }));
+    await run(refused.splice(0)[1]!.resend());
+    expect(await comeBack()).toEqual([]);
+    expect([await shownTo('bob'), await shownTo('cat')]).toEqual([
+      expect.stringContaining(SECRET),
+      '[]',
+    ]);
+  });
+
+  it('stays refused in a new tab that shows no rows', async () => {
+    const { world, run, room, page, comeBack, shownTo } = await start();
+    await run(badHiding(room));
+    await run(child(room));
+    await comeBack();
+    const inNewTab: RefusedWrite[] = [];
+    page.front().onRefused((write) => inNewTab.push(write));
+    await world.until(() => inNewTab.length === 2);
+    await run(Promise.all(inNewTab.splice(0).map((it) => it.resend())));
+    expect((await comeBack()).slice(2)).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+});
+
+describe('a write behind a cancelled one that would have made its row public', () => {
+  const sharings: [string, Writing][] = [
+    ['an update', (room) => room.update(tasks, 'a', { isPrivate: false })],
+    ['a whole row', (room) => room.publish(tasks, { key: 'a', value: {} })],
+    ['a call', (room) => room.mutate(share, '')],
+  ];
+
+  /** Bob cancels a write offline. With `isAccepted`, only its answer was lost. Otherwise it may have been sent before a reload. */
+  async function startCancelled(first: Writing, isAccepted: boolean) {
+    const it = await start();
+    const { world, run, room, page, onServer } = it;
+    await run(onServer.update(tasks, 'a', { isPrivate: true }));
+    let isDeaf = false;
+    page.onConnection = (connection) => holdMessages(connection, () => isDeaf);
+    await it.comeBack();
+    await world.wait(5000);
+    page.onConnection = () => {};
+    isDeaf = true;
+    if (!isAccepted) page.setOffline(true);
+    const write = await run(first(room));
+    await world.wait(500);
+    page.setOffline(true);
+    page.crash();
+    await page.lead();
+    const cancelling = write.cancel();
+    await world.wait(500);
+    return { ...it, cancelling };
+  }
+
+  describe.each(sharings)('if that is %s', (_, sharing) => {
+    it.each(SECRETS)('is refused if the cancellation is too late: %s', async (_, write) => {
+      const { run, room, comeBack, shownTo, cancelling } = await startCancelled(sharing, true);
+      await run(write(room));
+      expect([await comeBack(), await run(cancelling)]).toEqual([['Superseded'], false]);
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    });
+
+    it.each(SECRETS)('is stored if the cancellation is in time: %s', async (_, write) => {
+      const { run, room, comeBack, shownTo, cancelling } = await startCancelled(sharing, false);
+      await run(write(room));
+      expect([await comeBack(), await run(cancelling)]).toEqual([[], true]);
+      expect([await shownTo('bob'), await shownTo('cat')]).toEqual([
+        expect.stringContaining(SECRET),
+        '[]',
+      ]);
+    });
+
+    it('is refused in a tab that has never shown the first', async () => {
+      const { world, run, page, comeBack, shownTo } = await startCancelled(sharing, true);
+      const room = page.front().room(ROOM);
+      showTables(room);
+      await world.wait(500);
+      await run(child(room));
+      expect(await comeBack()).toEqual(['Superseded']);
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    });
+  });
+
+  it.each<[string, Writing]>([
+    ['an update', (room) => room.update(tasks, 'a', { title: 'cancelled' })],
+    ['a call', (room) => room.mutate(rename, 'cancelled')],
+  ])('is stored behind %s that no view reads, and that is cancelled too late', async (_, first) => {
+    const { run, room, comeBack, cancelling } = await startCancelled(first, true);
+    await run(child(room));
+    expect([await comeBack(), await run(cancelling)]).toEqual([[], false]);
+  });
+
+  it('a call in a database does not run if it is cancelled after a reload', async () => {
+    const first: Writing = (room) => room.mutate(inDatabase, 'cancelled');
+    const { run, comeBack, cancelling, outsideRuns } = await startCancelled(first, false);
+    expect([await comeBack(), await run(cancelling), outsideRuns]).toEqual([[], true, []]);
   });
 });
 

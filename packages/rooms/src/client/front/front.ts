@@ -14,6 +14,7 @@ import type { PublisherOptions } from './publisher.ts';
 import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
+import { originOfRepeated } from './seen-rows.ts';
 import { ShownOffsets } from './shown-offsets.ts';
 import { SignOutCheck } from './sign-out-check.ts';
 import { Versions } from './versions.ts';
@@ -91,6 +92,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
       report,
       topicOf,
       outdated,
+      originOfRepeated: (write) => originOfRepeated(this.#context, write),
     });
     this.#context = {
       ...{ clock, wants, mirror, publisher, refusals, report },

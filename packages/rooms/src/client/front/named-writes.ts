@@ -13,7 +13,7 @@ const NEVER_STORED = 1e14;
 function* numbersIn(seen: Seen): Generator<[list: readonly number[], at: number]> {
   for (const row of [...seen[2], ...(seen[3] ?? [])])
     for (let at = 3; at < row.length; at++) yield [row, at];
-  for (const premise of seen[6] ?? []) yield [premise, 0];
+  for (const premise of [...(seen[6] ?? []), ...(seen[7] ?? [])]) yield [premise, 0];
 }
 
 /** Takes a write that a `SeenNote` has just returned. */

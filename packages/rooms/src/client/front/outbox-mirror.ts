@@ -41,6 +41,8 @@ export class OutboxMirror {
   delays: readonly Delay[] = [];
   unverified: Unverified;
   readonly lanes = new Lanes();
+  /** The cancelled writes that the server has yet to answer. Views do not show them. */
+  readonly withdrawn = new Lanes();
   readonly unstored = new UnstoredWrites(this.lanes);
   /** By sequence number. */
   readonly #onForgotten = new Map<number, (write?: StoredWrite) => void>();
@@ -239,7 +241,9 @@ export class OutboxMirror {
 
   #hide(write: StoredWrite): void {
     this.lanes.remove(this.#writes.get(write.sequence)!);
-    this.#writes.set(write.sequence, { ...write, isCancelled: true });
+    const hidden: StoredWrite = { ...write, isCancelled: true };
+    this.#writes.set(write.sequence, hidden);
+    this.withdrawn.add(hidden);
   }
 
   #remove(sequence: number, outcome: Fate['outcome']): void {
@@ -249,6 +253,7 @@ export class OutboxMirror {
       all.delete(sequence);
     if (write.outcome === undefined) this.#pendingBytes -= write.body!.length;
     this.lanes.remove(write);
+    if (write.isCancelled) this.withdrawn.remove(write);
     const fate = this.#fates.get(sequence);
     if (fate === undefined || outcome === undefined) return;
     this.#fates.delete(sequence);

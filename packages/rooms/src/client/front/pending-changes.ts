@@ -1,29 +1,51 @@
-/** Knows which pending write of a lane has last changed each field of a row. These are the premises of a new write (wire/premises.ts). */
+/** Knows which unanswered writes of a lane change each field of a row. These are the premises of a new write (wire/premises.ts). */
 import { versionOf } from '@odradek/client/versions';
 import { keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { fieldsOf } from '../../records/patch.ts';
 import type { Content } from '../../records/room-record.ts';
-import { AUTHOR_FIELD, hashOfName, type RowPremise } from '../../wire/premises.ts';
-import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
+import { AUTHOR_FIELD, WITHDRAWN_MAX, hashOfName } from '../../wire/premises.ts';
+import type { RowPremise, Withdrawn } from '../../wire/premises.ts';
+import type { NewWrite, StoredWrite } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
-import type { Lane, Lanes } from './lanes.ts';
 import { contentOf } from './messages.ts';
 import type { View } from './view.ts';
 
-type Views = readonly View<unknown, unknown>[];
+type Writes = OrderedMap<number, StoredWrite>;
+type Sequences = OrderedMap<number, number>;
 
-/** A field of a row, with the pending writes that change it. */
-interface Field {
+/** What a tab has of a lane at one moment. */
+export interface LaneState {
+  readonly writes: Writes;
+  /** The cancelled writes that the server has yet to answer. */
+  readonly withdrawn: Writes;
+  readonly views: readonly View<unknown, unknown>[];
+  readonly author: string | null;
+}
+
+interface Place {
   readonly key: string;
   readonly version: number;
   /** Null stands for all fields. */
   readonly name: string | null;
-  readonly writes: OrderedMap<number, number>;
 }
 
-const idOf = ({ key, version, name }: Omit<Field, 'writes'>): string =>
-  JSON.stringify([key, version, name]);
+/** A field of a row, with the writes that change it. */
+interface Field extends Place {
+  readonly pending: Sequences;
+  readonly withdrawn: Sequences;
+}
+
+export interface Premises {
+  /** Undefined if they are too many to list. */
+  readonly pending: RowPremise[] | undefined;
+  readonly withdrawn: Withdrawn[];
+}
+
+/** More would not fit into an `origin`. */
+const LISTED_MAX = 200;
+
+const idOf = ({ key, version, name }: Place): string => JSON.stringify([key, version, name]);
 
 const namesInUpdate = (write: NewWrite): string[] => [
   ...fieldsOf(contentOf(write).value!).keys(),
@@ -42,80 +64,94 @@ function differingNames(row: Content, before: Content | undefined): string[] | n
   }
 }
 
-const changesOfTabs = /*@__PURE__*/ new WeakMap<Lanes, Map<string, PendingChanges>>();
-
-export function pendingChangesIn(lanes: Lanes, lane: Lane): PendingChanges {
-  const byLane = changesOfTabs.get(lanes) ?? new Map<string, PendingChanges>();
-  changesOfTabs.set(lanes, byLane);
-  // Those of empty lanes go when they are the majority, so that each write has a constant share of this work.
-  if (byLane.size > 2 * lanes.all.size)
-    for (const key of byLane.keys()) if (!lanes.all.has(key)) byLane.delete(key);
-  const changes = byLane.get(laneKeyOf(lane)) ?? new PendingChanges();
-  byLane.set(laneKeyOf(lane), changes);
-  return changes;
+/** Adds a field to the premise of its write and row. */
+function addTo(premises: Map<string, [...RowPremise]>, sequence: number, field: Place): void {
+  const { key, version, name } = field;
+  const id = `${sequence} ${key}`;
+  if (!premises.has(id))
+    premises.set(id, [sequence, hashOfText(key), hashOfName(tableOfKey(key)), version]);
+  if (name !== null) premises.get(id)!.push(hashOfName(name));
 }
 
 export class PendingChanges {
   /** By the key that a row has in its table, which is what other rows refer to, and then by `idOf`. */
   readonly #rows = new Map<string, Map<string, Field>>();
-  /** What each write changes, by its sequence number. */
+  /** What each write changes, by its sequence number. A call that this tab has not predicted is missing. */
   readonly #changes = new Map<number, Field[]>();
-  #lane = new OrderedMap<number, StoredWrite>();
+  /** The withdrawn calls that are missing there. */
+  readonly #unknown: Sequences = new OrderedMap();
+  #writes: Writes = new OrderedMap();
+  #withdrawn: Writes = new OrderedMap();
 
-  /** Takes a snapshot of the lane. The work depends only on what has changed since the last one. */
-  catchUp(lane: OrderedMap<number, StoredWrite>, views: Views, author: string | null): void {
-    for (const [sequence, write, before] of lane.diff(this.#lane)) {
-      const isPending = write !== undefined && !write.outcome;
+  /** The work depends only on what has changed since the last call. */
+  catchUp(state: LaneState): void {
+    const { writes, withdrawn } = state;
+    const changed = [...writes.diff(this.#writes), ...withdrawn.diff(this.#withdrawn)];
+    for (const [sequence] of changed) {
+      const write = writes.get(sequence) ?? withdrawn.get(sequence);
+      const before = this.#writes.get(sequence) ?? this.#withdrawn.get(sequence);
+      const isOpen = write !== undefined && !write.outcome;
       // The store that has predicted a call may have closed, so a call that is only stored anew keeps its changes.
-      if (!isPending || write.timestampMs !== before?.timestampMs) this.#forget(sequence);
-      if (isPending) this.#learn(write, views, author);
+      if (!isOpen || write.timestampMs !== before?.timestampMs) this.#forget(sequence);
+      if (!isOpen) continue;
+      this.#learn(write, state);
+      if (withdrawn.get(sequence)) this.#withdraw(sequence);
     }
-    this.#lane = lane;
+    this.#writes = writes;
+    this.#withdrawn = withdrawn;
   }
 
-  /** `keys` are the stored keys of the rows that the write may depend on. A call has a `sequence` if it is in the lane already. */
+  /**
+   * @param before - only the writes in front of this sequence number count
+   * @param keys - the stored keys of the rows that the write may depend on, or undefined if these may be any
+   */
   premisesOf(
     write: NewWrite,
-    sequence: number,
-    keys: Iterable<string>,
-    views: Views,
-    author: string | null,
-  ): RowPremise[] {
-    if (this.#lane.size === 0) return [];
-    const ids = new Set<string>();
-    for (const key of keys) {
-      ids.add(keyInTable(key));
-      // A prediction may have had to wait for its rows.
-      for (const { shown } of views)
-        for (const { write: earlier } of shown.table.entries.get(key)?.writers ?? []) {
-          const call = this.#lane.get(earlier.sequence);
-          if (call?.key === null && !call.outcome) this.#learn(call, views, author, key);
-        }
-    }
-    const range = { isReversed: true, before: sequence || undefined };
-    const ownNames = write.removed && [AUTHOR_FIELD, ...namesInUpdate(write)];
-    const premises = new Map<string, [...RowPremise]>();
-    for (const id of ids)
-      for (const { key, version, name, writes } of this.#rows.get(id)?.values() ?? []) {
-        const [last] = writes.scan(range, 1);
-        const isOverwritten = key === write.key && (!ownNames || ownNames.includes(name!));
-        if (last === undefined || isOverwritten) continue;
-        const group = `${last} ${key}`;
-        if (!premises.has(group))
-          premises.set(group, [last, hashOfText(key), hashOfName(tableOfKey(key)), version]);
-        if (name !== null) premises.get(group)!.push(hashOfName(name));
+    before: number,
+    keys: ReadonlySet<string> | undefined,
+    state: LaneState,
+  ): Premises {
+    const pending = new Map<string, [...RowPremise]>();
+    const withdrawn = new Map<string, [...RowPremise]>();
+    let ownNames: string[] | undefined;
+    const overwrites = ({ key, name }: Place): boolean =>
+      key === write.key &&
+      (!write.removed || (ownNames ??= [AUTHOR_FIELD, ...namesInUpdate(write)]).includes(name!));
+    if (this.#writes.size > 0) for (const key of keys ?? []) this.#learnLateCalls(key, state);
+    const ids = keys ? new Set(Array.from(keys, keyInTable)) : this.#rows.keys();
+    for (const id of ids) {
+      if (pending.size > LISTED_MAX && this.#withdrawn.size === 0) break;
+      for (const field of this.#rows.get(id)?.values() ?? []) {
+        if (overwrites(field)) continue;
+        const [last] = field.pending.scan({ before, isReversed: true }, 1);
+        if (last !== undefined) addTo(pending, last, field);
+        for (const sequence of field.withdrawn.scan({ after: last, before }, WITHDRAWN_MAX))
+          addTo(withdrawn, sequence, field);
       }
-    return [...premises.values()];
+    }
+    const unknown = this.#unknown.scan({ before }, WITHDRAWN_MAX).map((it): Withdrawn => [it]);
+    return {
+      pending: pending.size > LISTED_MAX ? undefined : [...pending.values()],
+      withdrawn: [...withdrawn.values(), ...unknown],
+    };
   }
 
-  /** How many pending writes there are from `first` on, in front of a sequence number or at all. */
-  countFrom(first: number, sequence: number): number {
-    const writes = this.#lane.scan({ after: first - 1, before: sequence || undefined });
-    return writes.filter(({ outcome }) => !outcome).length;
+  /** The sequence numbers of the pending writes between two. */
+  pendingBetween(after: number, before: number): number[] {
+    return this.#writes.scan({ after, before }).flatMap((it) => (it.outcome ? [] : it.sequence));
+  }
+
+  /** A prediction may have had to wait for its rows. */
+  #learnLateCalls(key: string, state: LaneState): void {
+    for (const { shown } of state.views)
+      for (const { write } of shown.table.entries.get(key)?.writers ?? []) {
+        const call = this.#writes.get(write.sequence);
+        if (call?.key === null && !call.outcome) this.#learn(call, state, key);
+      }
   }
 
   /** For a call, `onlyKey` selects one of its rows. */
-  #learn(write: StoredWrite, views: Views, author: string | null, onlyKey?: string): void {
+  #learn(write: StoredWrite, { views, author }: LaneState, onlyKey?: string): void {
     const { key, sequence } = write;
     const add = (rowKey: string, row: Content, names: string[] | null): void => {
       const isOwn = views.some(({ store }) => store.confirmed(rowKey)?.author === author);
@@ -126,6 +162,7 @@ export class PendingChanges {
       for (const { store } of views) {
         const layer = store.layers.get(sequence);
         if (layer?.write.timestampMs !== write.timestampMs) continue;
+        if (!this.#changes.has(sequence)) this.#changes.set(sequence, []);
         for (const rowKey of onlyKey === undefined ? layer.written.keys() : [onlyKey]) {
           const row = layer.written.get(rowKey);
           if (row) add(rowKey, row, differingNames(row, store.before(rowKey, sequence)));
@@ -133,13 +170,15 @@ export class PendingChanges {
       }
       return;
     }
+    if (this.#changes.has(sequence)) return;
+    this.#changes.set(sequence, []);
     const row = contentOf(write);
     if (row.value === null) return;
     add(key, row, write.removed ? namesInUpdate(write) : this.#namesInWhole(key, row, views));
   }
 
-  /** A whole row also decides about the fields that earlier pending writes have changed. */
-  #namesInWhole(key: string, row: Content, views: Views): string[] | null {
+  /** A whole row also decides about the fields that earlier writes have changed. */
+  #namesInWhole(key: string, row: Content, views: LaneState['views']): string[] | null {
     const confirmed = views.map(({ store }) => store.confirmed(key)).find(Boolean);
     const names = differingNames(row, confirmed);
     for (const earlier of this.#rows.get(keyInTable(key))?.values() ?? []) {
@@ -150,25 +189,38 @@ export class PendingChanges {
     return names;
   }
 
-  #add(sequence: number, place: Omit<Field, 'writes'>): void {
+  #add(sequence: number, place: Place): void {
     const id = keyInTable(place.key);
     const row = this.#rows.get(id) ?? new Map<string, Field>();
-    const field = row.get(idOf(place)) ?? { ...place, writes: new OrderedMap() };
-    if (field.writes.get(sequence) !== undefined) return;
-    field.writes.set(sequence, sequence);
+    const field = row.get(idOf(place)) ?? {
+      ...place,
+      pending: new OrderedMap(),
+      withdrawn: new OrderedMap(),
+    };
+    if (field.pending.get(sequence) ?? field.withdrawn.get(sequence)) return;
+    field.pending.set(sequence, sequence);
     this.#rows.set(id, row.set(idOf(place), field));
-    if (!this.#changes.has(sequence)) this.#changes.set(sequence, []);
     this.#changes.get(sequence)!.push(field);
+  }
+
+  #withdraw(sequence: number): void {
+    if (!this.#changes.has(sequence)) this.#unknown.set(sequence, sequence);
+    for (const { pending, withdrawn } of this.#changes.get(sequence) ?? []) {
+      pending.set(sequence, undefined);
+      withdrawn.set(sequence, sequence);
+    }
   }
 
   #forget(sequence: number): void {
     for (const field of this.#changes.get(sequence) ?? []) {
       const id = keyInTable(field.key);
       const row = this.#rows.get(id)!;
-      field.writes.set(sequence, undefined);
-      if (field.writes.size === 0) row.delete(idOf(field));
+      field.pending.set(sequence, undefined);
+      field.withdrawn.set(sequence, undefined);
+      if (field.pending.size + field.withdrawn.size === 0) row.delete(idOf(field));
       if (row.size === 0) this.#rows.delete(id);
     }
     this.#changes.delete(sequence);
+    this.#unknown.set(sequence, undefined);
   }
 }

@@ -68,6 +68,8 @@ interface Queued extends UnstoredWrite {
   readonly reject: (error: unknown) => void;
 }
 
+const ignore = (): void => {};
+
 const BATCH_MAX = 500;
 /** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
 const PREDICTION_MS = 50;
@@ -180,22 +182,34 @@ export class Publisher {
   async replace(
     writer: string,
     sequence: number,
-    again: readonly NewWrite[],
+    again?: () => NewWrite,
   ): Promise<RoomWrite[] | undefined> {
     if (this.#isClosed) throw new ClientClosed('the client is closed');
-    await this.#last;
+    const replacing = this.#last.then(() => this.#replace(writer, sequence, again?.()));
+    // The next write may rest on this one.
+    if (again) this.#last = replacing.then(ignore, ignore);
+    const added = await replacing;
+    return added && Promise.all(added);
+  }
+
+  async #replace(
+    writer: string,
+    sequence: number,
+    again: NewWrite | undefined,
+  ): Promise<Promise<RoomWrite>[] | undefined> {
     const added = await this.#transact(async (transaction, head) => {
       const refused = (await transaction.get(WRITES, sequence)) as StoredWrite | undefined;
       if (head.writer !== writer || refused === undefined) return undefined;
       const rest = { ...head, refused: head.refused - 1, bytes: head.bytes - refused.body!.length };
-      const writes = again.map((write) => this.#withAddress(write));
-      const appended = await append(transaction, rest, writes);
+      const appended = await append(transaction, rest, again ? [this.#withAddress(again)] : []);
       transaction.delete(WRITES, sequence);
       return appended.writes as StoredWrite[];
     });
     if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
     this.#wants.send({ type: 'stored', removed: sequence });
-    return added && Promise.all(this.#announce(writer, added));
+    const handles = added && this.#announce(writer, added);
+    if (handles && again?.key === null) await this.#afterPrediction(again, ignore);
+    return handles;
   }
 
   /** Reads the storage, so the result includes what any tab has stored so far. */
@@ -250,17 +264,19 @@ export class Publisher {
     return this.#options.maxPending ?? 100_000;
   }
 
-  async #noteReads(queued: Queued, note: SeenNote): Promise<void> {
+  #noteReads(queued: Queued, note: SeenNote): Promise<void> {
+    return this.#afterPrediction(queued.write!, () => {
+      queued.write = note(queued.write!, queued.sequence);
+      queued.named = findNamed(queued.write, this.#mirror.unstored);
+    });
+  }
+
+  /** Resolves after `work`, or without it if the prediction is slow. */
+  async #afterPrediction(call: NewWrite, work: () => void): Promise<void> {
     const timer = new Timer(this.#options.clock);
     await new Promise<unknown>((resolve) => {
       timer.set(PREDICTION_MS, resolve as () => void);
-      this.#mirror.lanes
-        .rendered(queued.write!)
-        .then(() => {
-          queued.write = note(queued.write!, queued.sequence);
-          queued.named = findNamed(queued.write, this.#mirror.unstored);
-        })
-        .then(resolve, resolve);
+      this.#mirror.lanes.rendered(call).then(work).then(resolve, resolve);
     });
     timer.clear();
   }

@@ -22,6 +22,8 @@ export interface RefusalsOptions {
   readonly publisher: Publisher;
   /** The description with which the application has last used a topic. */
   readonly topicOf: (name: string) => AnyTopic | undefined;
+  /** As in seen-rows.ts. */
+  readonly originOfRepeated: (write: StoredWrite) => string | undefined;
   readonly report: (error: unknown) => void;
   readonly outdated: (reason: string) => void;
 }
@@ -188,7 +190,7 @@ export class Refusals {
   }
 
   async #describe(write: StoredWrite): Promise<RefusedWrite> {
-    const { mirror, publisher, clock } = this.#options;
+    const { mirror, publisher, clock, originOfRepeated } = this.#options;
     const { sequence } = write;
     const { errorName, reason } = write.outcome as Failure;
     const writer = mirror.writer!;
@@ -196,10 +198,15 @@ export class Refusals {
       ...{ id: idOf(writer, sequence), errorName, reason },
       ...(await this.detailsOf(write)),
       isKept: () => this.#isKept(write),
-      discard: async () => void (await publisher.replace(writer, sequence, [])),
+      discard: async () => void (await publisher.replace(writer, sequence)),
       async resend() {
-        const again = { ...write, origin: originOfResent(write), timestampMs: clock.wallTimeMs() };
-        const [resent] = (await publisher.replace(writer, sequence, [again])) ?? [];
+        const timestampMs = clock.wallTimeMs();
+        const again = (): StoredWrite => ({
+          ...write,
+          origin: originOfResent(write) ?? originOfRepeated(write),
+          timestampMs,
+        });
+        const [resent] = (await publisher.replace(writer, sequence, again)) ?? [];
         if (resent === undefined) throw new RangeError('the write was already discarded or resent');
         return resent;
       },

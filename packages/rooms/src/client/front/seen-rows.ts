@@ -6,14 +6,14 @@ import { utf8Decode } from '@odradek/protocol/utf8';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
-import { ORIGIN_LENGTH_MAX, SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
+import { NOTHING_SEEN, SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import type { Seen, SeenRow } from '../../wire/seen.ts';
 import type { NewWrite } from '../storage/format.ts';
 import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf } from './messages.ts';
-import { pendingChangesIn } from './pending-changes.ts';
+import { originWithPremises } from './premises.ts';
 import type { View } from './view.ts';
 
 /** Adds the `origin`. A call gets a more exact one with its `sequence`, when its prediction has run. */
@@ -21,37 +21,45 @@ export type SeenNote = (write: NewWrite, sequence?: number) => NewWrite;
 
 /** So many earlier writes fit into an `origin` one by one, besides its rows. */
 const EARLIER_MAX = 24;
-/** Sequence numbers can still get longer, and the session adds one. */
-const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
+/** An `origin` of this form shows that the topic has a view. */
+const NAMES_ROWS = /^\[.*\[/;
 
-function fieldsOf(row: Content | undefined): unknown[] {
+type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>;
+
+/** The keys of the rows to which a row may refer. */
+function keysIn(row: Content | undefined, tables: readonly string[]): string[] {
   try {
-    return Object.values(JSON.parse(utf8Decode(row!.value!)));
+    return Object.values(JSON.parse(utf8Decode(row!.value!))).flatMap((field) =>
+      typeof field === 'object' ? [] : tables.map((table) => storedKeyOf(table, `${field}`)),
+    );
   } catch {
     return [];
   }
 }
 
+const viewsOf = ({ mirror }: Context, lane: Lane): View<unknown, unknown>[] =>
+  [...mirror.lanes.watchersOf(lane)] as View<unknown, unknown>[];
+
+const tablesIn = (views: readonly View<unknown, unknown>[]): string[] => [
+  '',
+  ...views.flatMap(({ topic }) => [...(topic.tables?.keys() ?? [])]),
+];
+
 /** Undefined unless the tab has shown rows of the lane under a view. */
-export function noteSeen(
-  { mirror, shownOffsets, user }: Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>,
-  lane: Lane,
-): SeenNote | undefined {
-  const views = [...mirror.lanes.watchersOf(lane)] as View<unknown, unknown>[];
+export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
+  const views = viewsOf(room, lane);
   const state =
-    shownOffsets.viewedIn(lane) ??
+    room.shownOffsets.viewedIn(lane) ??
     views
       .map(({ seed }) => seed && { ...seed, ...seed.records.at(-1)! })
       .find((it) => it && it.timestampMs >= STAMPED_MIN);
   if (!state) return undefined;
   const shown = views.map((view) => view.shown.table.entries);
-  const tables = ['', ...views.flatMap(({ topic }) => [...(topic.tables?.keys() ?? [])])];
+  const tables = tablesIn(views);
   return (write, sequence = 0) => {
     const keys = new Set<string>();
     const follow = (row: Content | undefined): void => {
-      for (const field of fieldsOf(row))
-        if (typeof field !== 'object')
-          for (const table of tables) keys.add(storedKeyOf(table, `${field}`));
+      for (const key of keysIn(row, tables)) keys.add(key);
     };
     let count = 0;
     let earlierCount = 0;
@@ -98,17 +106,28 @@ export function noteSeen(
       isKnown ? read : null,
       state.boundMs ? 1 : 0,
     ];
-    const plain = { ...write, origin: JSON.stringify(seen) };
-    const changes = pendingChangesIn(mirror.lanes, lane);
-    const author = user()?.id ?? null;
-    changes.catchUp(mirror.lanes.snapshot(lane), views, author);
     for (const id of ids) if (id !== 0) keys.add(id);
-    const premises = changes.premisesOf(write, sequence, keys, views, author);
-    if (premises.length === 0) return plain;
-    const origin = JSON.stringify([...seen, null, premises]);
-    if (origin.length <= LENGTH_MAX) return { ...write, origin };
-    const first = premises.reduce((lowest, [each]) => Math.min(lowest, each), Infinity);
-    const range = [-first, changes.countFrom(first, sequence)];
-    return { ...write, origin: JSON.stringify([...seen, null, [range]]) };
+    const origin = originWithPremises(room, write, seen, sequence || Infinity, keys);
+    return { ...write, origin: origin ?? JSON.stringify(seen) };
   };
+}
+
+/** The `origin` for a refused write that is made anew. It has only premises, and is undefined if there are none. */
+export function originOfRepeated(room: Context, write: NewWrite): string | undefined {
+  const { mirror, shownOffsets } = room;
+  if (!shownOffsets.viewedIn(write) && !NAMES_ROWS.test(`${write.origin}`)) return undefined;
+  // The writes that are still unstored come behind this one.
+  const before = mirror.unstored.all.scan({}, 1)[0]?.sequence ?? Infinity;
+  // A call has no prediction yet, so it may depend on any row.
+  if (write.key === null) return originWithPremises(room, write, NOTHING_SEEN, before, undefined);
+  const views = viewsOf(room, write);
+  const tables = tablesIn(views);
+  const keys = new Set([write.key, ...keysIn(contentOf(write), tables)]);
+  let count = 0;
+  for (const key of keys)
+    for (const { shown } of views) {
+      const row = shown.table.entries.get(key)?.record;
+      if (row && ++count <= SEEN_ROWS_MAX) for (const next of keysIn(row, tables)) keys.add(next);
+    }
+  return originWithPremises(room, write, NOTHING_SEEN, before, keys);
 }

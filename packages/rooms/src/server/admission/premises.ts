@@ -1,18 +1,21 @@
 /**
  * Refuses a write that relies on an earlier pending write (wire/premises.ts) which was refused or cancelled, if that one would
  * have changed a field that a view reads. The write could otherwise reach users from whom its page had hidden the row.
+ * The same holds if an earlier write is stored although the page had shown it as cancelled.
  */
 import type { AnyTopic } from '../../app/rules.ts';
 import { tablesOf } from '../../app/tables.ts';
 import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
-import { hashOfName, isRange, type RangePremise, type RowPremise } from '../../wire/premises.ts';
+import { hashOfName, isRange } from '../../wire/premises.ts';
+import type { Premise, RangePremise, RowPremise, Withdrawn } from '../../wire/premises.ts';
+import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Refused, Write } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import type { Allowance } from '../users/allowance.ts';
 import { READS_PER_RECORD } from './metering.ts';
-import { seenBy } from './seen-basis.ts';
+import { ORIGIN_UNREADABLE } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import { fieldsOfViews } from './view-fields.ts';
 
@@ -25,7 +28,18 @@ const PREMISE_FAILED: Refused = {
     'an earlier write was refused or cancelled, and a view may read what that would have changed: other users might see this write if it is stored without it',
 };
 
-/** The write as its lane has it. */
+const CANCEL_FAILED: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'an earlier write was cancelled too late, and a view may read what it has changed: other users might see this write if it is stored behind it',
+};
+
+interface Named {
+  readonly pending: readonly Premise[];
+  readonly withdrawn: readonly Withdrawn[];
+}
+
+/** The write in its lane. The earlier writes there are on their way to the log. If one of them is decided again, so is this one. */
 export interface Relying extends Pick<Write, 'writer' | 'previous'> {
   readonly services: Services;
   readonly allowance: Allowance;
@@ -39,24 +53,56 @@ export async function whyPremiseFailed(
   keys: readonly string[] | undefined,
 ): Promise<Refused | undefined> {
   // A server has checked the premises of a lost write.
-  const seen = write.acceptedMs === undefined ? seenBy(write) : undefined;
-  const premises = typeof seen === 'object' ? seen[6] : undefined;
-  if (premises === undefined) return undefined;
+  const named = write.acceptedMs === undefined ? premisesIn(write.origin) : undefined;
+  if (named === undefined) return undefined;
+  if (named === 'unreadable') return ORIGIN_UNREADABLE;
   const hashes = keys && new Set(keys.map((key) => hashOfText(key)));
-  for (const premise of premises) {
+  const isTouched = ([, keyHash]: RowPremise): boolean => hashes?.has(keyHash) ?? true;
+  for (const premise of named.pending) {
     if (isRange(premise)) {
       if (!(await isAllStored(sender, partition, write, premise))) return PREMISE_FAILED;
-      continue;
+    } else if (isTouched(premise) && !(await isStored(sender, partition, write, premise[0]))) {
+      if (mayHide(sender.services, write, premise)) return PREMISE_FAILED;
     }
-    if (hashes && !hashes.has(premise[1])) continue;
-    // The earlier write has ended, because it had the turn of this row, of its parent or of the room.
-    const earlier = await partition.ask(({ writes }) =>
-      writes.find(write.room, sender.writer.key, premise[0]),
-    );
-    if (typeof earlier !== 'object' && mayHide(sender.services, write, premise))
-      return PREMISE_FAILED;
+  }
+  for (const it of named.withdrawn) {
+    const isListed = it.length > 1;
+    if (isListed && !isTouched(it as RowPremise)) continue;
+    if (!(await isStored(sender, partition, write, it[0]))) continue;
+    if (!isListed || mayHide(sender.services, write, it as RowPremise)) return CANCEL_FAILED;
   }
   return undefined;
+}
+
+const isNumbers = (list: unknown): list is number[] =>
+  Array.isArray(list) && list.every(Number.isSafeInteger);
+const isPremise = (it: unknown): boolean =>
+  isNumbers(it) && (it[0]! < 0 ? it.length === 2 : it.length >= 4);
+const isWithdrawn = (it: unknown): boolean => isNumbers(it) && (it.length === 1 || it.length >= 4);
+
+/** Undefined if the origin has none. */
+export function premisesIn(origin: SentWrite['origin']): Named | 'unreadable' | undefined {
+  if (typeof origin !== 'string' || !origin.endsWith(']]')) return undefined;
+  try {
+    const { 6: pending, 7: withdrawn = [] } = JSON.parse(origin) as Seen;
+    if (pending === undefined) return undefined;
+    const isValid = pending.every(isPremise) && withdrawn.every(isWithdrawn);
+    return isValid ? { pending, withdrawn } : 'unreadable';
+  } catch {
+    return 'unreadable';
+  }
+}
+
+async function isStored(
+  { writer, previous }: Relying,
+  partition: FollowedPartition,
+  { room }: SentWrite,
+  sequence: number,
+): Promise<boolean> {
+  for (let it = previous; it !== undefined && it.sequence >= sequence; it = it.previous)
+    if (it.sequence === sequence) return it.markedRefusal === undefined;
+  const found = await partition.ask(({ writes }) => writes.find(room, writer.key, sequence));
+  return typeof found === 'object';
 }
 
 async function isAllStored(
@@ -69,7 +115,6 @@ async function isAllStored(
   allowance.take('work', Math.max(0, count) / READS_PER_RECORD);
   let before = sequence;
   let accepted = 0;
-  // These are on their way to the log. If one of them is decided again, so is this write.
   for (let it = previous; it !== undefined && it.sequence >= -negative; it = it.previous) {
     before = it.sequence;
     if (it.markedRefusal === undefined) accepted++;

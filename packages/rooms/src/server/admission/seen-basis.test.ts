@@ -34,10 +34,6 @@ it.each([
   `[1,0,[${Array(33).fill('[0,0,0,0]')}],null]`,
   '[1,0,[],null,2]',
   '[1,0,[],null,1,0.5]',
-  '[1,0,[],null,1,0,1]',
-  '[1,0,[],null,1,0,[[1,2,3]]]',
-  '[1,0,[],null,1,0,[[-1,2,3]]]',
-  '[1,0,[],null,1,0,[[1,2,3,"4"]]]',
 ])('cannot read %s', (origin) => expect(read(origin)).toBe('unreadable'));
 
 it('reads the last undone write behind an origin of the first pages', () => {

@@ -38,7 +38,7 @@ export const ORIGIN_UNREADABLE: Refused = {
 };
 
 /** The forms of wire/seen.ts that name no rows. A tab that does not know its time bound has Infinity for it. */
-const NAMES_NO_ROWS = /^\[(-?[\d.]+|Infinity)(,\d+)?]$/;
+const NAMES_NO_ROWS = /^\[(-?[\d.]+|Infinity)(,\d+)?]$|^\[null,null,\[],null,/;
 
 /** The proof of a lost write is in base64. */
 export const hasProof = ({ origin }: WriteAge): boolean =>
@@ -52,10 +52,6 @@ const isRow = (row: unknown): boolean =>
   isOffset(row[1]);
 const isOffset = (offset: unknown): boolean =>
   Number.isSafeInteger(offset) && (offset as number) >= -1;
-const isPremise = (premise: unknown): boolean =>
-  Array.isArray(premise) &&
-  premise.every(Number.isSafeInteger) &&
-  (premise[0] < 0 ? premise.length === 2 : premise.length >= 4);
 const isList = (rows: unknown): boolean =>
   Array.isArray(rows) && rows.length <= SEEN_ROWS_MAX && rows.every(isRow);
 
@@ -73,17 +69,11 @@ export function seenBy({ origin, acceptedMs }: WriteAge): Seen | 'unreadable' | 
 
 function parseSeen(origin: string): Seen | undefined {
   try {
-    const [offset, boundMs, named, read, watched, lastUndone, premises] = JSON.parse(
-      origin,
-    ) as Seen;
+    const [offset, boundMs, named, read, watched, lastUndone] = JSON.parse(origin) as Seen;
     const isValid = isOffset(offset) && Number.isFinite(boundMs) && isList(named);
     if (!isValid || !isList(read ?? [])) return undefined;
     if (![0, 1].includes(watched ?? 0) || !isOffset(lastUndone ?? 0)) return undefined;
     const seen = [offset, boundMs, named, read ?? null] as const;
-    if (premises !== undefined)
-      return premises.every(isPremise)
-        ? [...seen, watched === 1 ? 1 : 0, lastUndone ?? 0, premises]
-        : undefined;
     if (isOffset(lastUndone)) return [...seen, watched === 1 ? 1 : 0, lastUndone!];
     return watched === 1 ? [...seen, watched] : seen;
   } catch {

@@ -390,15 +390,16 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     const authorize = (forbidden?: Refused) => authorizeCall(this, this, this.#runner, forbidden);
     const { backlog } = this.#owner;
     const isPendingOutside = this.scope === 'outside' && this.acceptedMs === undefined;
-    if (isPendingOutside && (this.#plan.topicHasViews || backlog?.has(this)))
+    if (isPendingOutside && (this.isCancelled || this.#plan.topicHasViews || backlog?.has(this)))
       return this.#whyRefusedOutside().then(authorize);
     if (!this.#isJudgedOutside) return authorize();
     const forbidden = this.#whyForbidden();
     return forbidden instanceof Promise ? forbidden.then(authorize) : authorize(forbidden);
   }
 
-  /** For a pending call in a database. */
+  /** For a pending call in a database. The refusal does not count if an earlier attempt has committed. */
   async #whyRefusedOutside(): Promise<Refused | undefined> {
+    if (this.isCancelled) return CANCELLED;
     const forbidden = this.#isJudgedOutside ? await this.#whyForbidden() : undefined;
     if (forbidden !== undefined) return forbidden;
     const { backlog } = this.#owner;
