@@ -18,7 +18,16 @@ export type RowPremise = readonly [
 /** Takes the place of premises that are too many: all writes to the room and topic from `-first` on, which are `count`. */
 export type RangePremise = readonly [first: number, count: number];
 
-export type Premise = RowPremise | RangePremise;
+/** The row has further, earlier premises. Each of its listed ones has named them too, so it is enough that one of these is stored. */
+export type OmittedPremises = readonly [zero: 0, keyHash: number];
+
+export type Premise = RowPremise | OmittedPremises | RangePremise;
+
+/** The sequence number of a write that has failed on the device. */
+export const NOT_STORED = 0;
+
+/** No server finds this range stored. */
+export const UNCHECKABLE: RangePremise = [-1, Number.MAX_SAFE_INTEGER];
 
 /** A cancelled write that a server may have got. With only its sequence number, it may have changed anything. */
 export type Withdrawn = RowPremise | readonly [sequence: number];
@@ -30,6 +39,8 @@ export const WITHDRAWN_MAX = 8;
 export const AUTHOR_FIELD = '\0author';
 
 export const isRange = (premise: Premise): premise is RangePremise => premise[0] < 0;
+
+export const isOfRow = (premise: Premise | Withdrawn): premise is RowPremise => premise.length > 2;
 
 /** A collision only refuses a write needlessly, so short hashes do. */
 export const hashOfName = (name: string): number => hashOfText(name) % 1_000_000;

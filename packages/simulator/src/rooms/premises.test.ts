@@ -44,6 +44,12 @@ const inDatabase = mutation('outside', {
 });
 const share = mutation('share', { ...options, run: (tx) => tx.update('a', { isPrivate: false }) });
 
+const unpredicted = mutation('unpredicted', {
+  topic: tasks,
+  args: z.object({ id: z.string(), title: z.string() }),
+  run: (tx, { id, title }) => (tx.isServer ? tx.update(id, { title }) : undefined),
+});
+
 const isVisible = (id: string, value: Row): boolean => !value.isPrivate || id !== 'cat';
 
 /** Bob is offline, and his page shows the rows. The servers refuse a row with `isBad`, and each call of `hide`. */
@@ -64,7 +70,7 @@ async function start({ isOpaque = false, show = showTables } = {}) {
       'team/:id': {
         read: () => true,
         write: { tasks: isGood, notes: isGood, replies: isGood },
-        mutations: [rename, annotate, touchAll, idle, hide, share, outside],
+        mutations: [rename, annotate, touchAll, idle, hide, share, unpredicted, outside],
         view: {
           tasks: isOpaque
             ? ({ id }, { value }) => isVisible(id, value)
@@ -128,6 +134,7 @@ const SECRETS: [string, Writing][] = [
     (room) => room.publish(replies, { key: 'r', value: { of: 'old', title: SECRET } }),
   ],
   ['a call that changes the row', (room) => room.mutate(rename, SECRET)],
+  ['a call without a prediction', (room) => room.mutate(unpredicted, { id: 'a', title: SECRET })],
   ['a call that adds a child', (room) => room.mutate(annotate, SECRET)],
 ];
 
@@ -436,9 +443,30 @@ it.each([
   [false, []],
 ])('so does a write, while the earlier ones are on their way: %s', async (isBad, refusals) => {
   const { run, room, comeBack } = await start();
-  const fields = Object.fromEntries(Array.from({ length: 400 }, (_, n) => [`field${n}`, n]));
-  await run(room.update(tasks, 'a', { ...fields, isPrivate: true, isBad }));
-  for (const key of ['b', 'c', 'd']) await run(room.publish(tasks, { key, value: {} }));
-  await run(update(room));
+  const keys = Array.from({ length: 100 }, (_, n) => `wide${n}`);
+  await run(room.update(tasks, 'a', { isPrivate: true, isBad }));
+  await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
+  await run(room.update(tasks, 'a', Object.fromEntries(keys.map((key) => [key, key]))));
   expect(await comeBack()).toEqual(refusals);
+});
+
+it('sends 500 resent calls in a time that grows with their number', async () => {
+  const { world, run, room, front, page, comeBack, refused } = await start();
+  const keys = Array.from({ length: 500 }, (_, n) => `wide${n}`);
+  await run(badHiding(room));
+  await run(Promise.all(keys.map((title) => room.mutate(unpredicted, { id: 'a', title }))));
+  expect(await comeBack()).toHaveLength(501);
+  page.setOffline(true);
+  await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
+  await run(
+    Promise.all(
+      refused
+        .splice(0)
+        .slice(1)
+        .map((it) => it.resend()),
+    ),
+  );
+  page.setOffline(false);
+  await world.wait(20_000);
+  expect([front.getSnapshot().pending, refused]).toEqual([0, []]);
 });

@@ -21,20 +21,30 @@ export interface Appended {
   readonly writes: (StoredWrite | undefined)[];
 }
 
+export interface AppendOptions {
+  readonly fits?: (head: Head) => boolean;
+  /** Completes a write. `earlier` has the sequence numbers of those in front of it, with 0 for one that does not fit. */
+  readonly complete?: (write: NewWrite, earlier: readonly number[]) => NewWrite;
+}
+
 /** It may read, so call it before the transaction's other changes. */
 export async function append(
   transaction: StorageTransaction,
   before: Head,
   wanted: readonly NewWrite[],
-  fits: (head: Head) => boolean = () => true,
+  { fits = () => true, complete = (write) => write }: AppendOptions = {},
 ): Promise<Appended> {
   const app = wanted.some(({ madeAt }) => madeAt) ? await readApp(transaction) : undefined;
   let head = before;
-  const writes = wanted.map((write) => {
+  const sequences: number[] = [];
+  const writes = wanted.map((given) => {
+    const write = complete(given, sequences);
     const sequence = head.sequence + 1;
     const bytes = head.bytes + write.body!.length;
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
-    if (!fits(next)) return undefined;
+    const isFitting = fits(next);
+    sequences.push(isFitting ? sequence : 0);
+    if (!isFitting) return undefined;
     const { room, topic, key, timestampMs, body, removed, defaults, origin, madeAt } = write;
     const isHeld = madeAt && !isTrusted(app!, madeAt);
     head = isHeld ? withHeld(next, 1) : next;

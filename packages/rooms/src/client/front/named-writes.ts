@@ -1,13 +1,14 @@
 /** An `origin` names earlier writes by their sequence numbers, which can still change until they are stored (unstored-writes.ts). */
-import type { Seen } from '../../wire/seen.ts';
-import type { NewWrite } from '../storage/format.ts';
+import { NOT_STORED, UNCHECKABLE } from '../../wire/premises.ts';
+import { ORIGIN_LENGTH_MAX, type Seen } from '../../wire/seen.ts';
+import type { LeftWrite, NewWrite } from '../storage/format.ts';
 import type { UnstoredWrite, UnstoredWrites } from './unstored-writes.ts';
 
-/** The unstored writes that an `origin` names, by their numbers there. */
+/** The unstored writes that an `origin` names, by their sequence numbers there. */
 export type NamedWrites = ReadonlyMap<number, UnstoredWrite>;
 
-/** No write reaches this sequence number. */
-const NEVER_STORED = 1e14;
+/** The session adds a sequence number. */
+const LENGTH_MAX = ORIGIN_LENGTH_MAX - 20;
 
 /** The lists of an origin, each with the positions of its sequence numbers. A negative one stands for all writes from it on. */
 function* numbersIn(seen: Seen): Generator<[list: readonly number[], at: number]> {
@@ -25,24 +26,30 @@ export function findNamed({ origin }: NewWrite, unstored: UnstoredWrites): Named
     const it = unstored.at(sequence);
     if (it) named.set(sequence, it);
   }
-  return named;
+  return named.size > 0 ? named : undefined;
 }
 
-/** `batch` has the sequence numbers of the writes that are stored together with this one. */
+/** The write as another tab needs it, if that has to store it. */
+export const withNames = (write: NewWrite, named: NamedWrites | undefined): LeftWrite =>
+  named ? { ...write, named: Array.from(named, ([sequence, it]) => [sequence, it.number]) } : write;
+
+/** `finalOf` returns `NOT_STORED` for a write that has failed, and undefined for a sequence number that stays. */
 export function withFinalNumbers(
   write: NewWrite,
-  named: NamedWrites | undefined,
-  batch: ReadonlyMap<UnstoredWrite, number>,
+  finalOf: (sequence: number) => number | undefined,
 ): NewWrite {
-  if (!named?.size) return write;
   const seen = JSON.parse(write.origin as string) as Seen;
   for (const [list, at] of numbersIn(seen)) {
-    const sign = Math.sign(list[at]!);
-    const it = named.get(sign * list[at]!);
-    if (it === undefined) continue;
-    const sequence = batch.get(it) ?? (it.assigned || it.sequence);
-    // The number of a write that has failed goes to a later one.
-    (list as number[])[at] = it.hasFailed && sign > 0 ? NEVER_STORED : sign * sequence;
+    const sequence = finalOf(Math.abs(list[at]!));
+    // A row and a range can keep the number of a failed write, which has gone to a later one.
+    const isPremise = at === 0 && list[0]! > 0;
+    if (sequence === undefined || (sequence === NOT_STORED && !isPremise)) continue;
+    (list as number[])[at] = Math.sign(list[at]!) * sequence;
   }
-  return { ...write, origin: JSON.stringify(seen) };
+  const origin = JSON.stringify(seen);
+  if (origin.length <= LENGTH_MAX) return { ...write, origin };
+  return {
+    ...write,
+    origin: JSON.stringify([...seen.slice(0, 2), [], null, 0, null, [UNCHECKABLE]]),
+  };
 }

@@ -42,8 +42,8 @@ export interface Premises {
   readonly withdrawn: Withdrawn[];
 }
 
-/** More would not fit into an `origin`. */
-const LISTED_MAX = 200;
+/** The premises of more rows would not fit into an `origin`. */
+const ROWS_MAX = 100;
 
 const idOf = ({ key, version, name }: Place): string => JSON.stringify([key, version, name]);
 
@@ -118,9 +118,11 @@ export class PendingChanges {
       key === write.key &&
       (!write.removed || (ownNames ??= [AUTHOR_FIELD, ...namesInUpdate(write)]).includes(name!));
     if (this.#writes.size > 0) for (const key of keys ?? []) this.#learnLateCalls(key, state);
-    const ids = keys ? new Set(Array.from(keys, keyInTable)) : this.#rows.keys();
-    for (const id of ids) {
-      if (pending.size > LISTED_MAX && this.#withdrawn.size === 0) break;
+    if (keys === undefined && this.#rows.size > ROWS_MAX) {
+      const earliest = this.#withdrawn.scan({ before }, WITHDRAWN_MAX);
+      return { pending: undefined, withdrawn: earliest.map(({ sequence }) => [sequence]) };
+    }
+    for (const id of keys ? new Set(Array.from(keys, keyInTable)) : this.#rows.keys()) {
       for (const field of this.#rows.get(id)?.values() ?? []) {
         if (overwrites(field)) continue;
         const [last] = field.pending.scan({ before, isReversed: true }, 1);
@@ -131,14 +133,9 @@ export class PendingChanges {
     }
     const unknown = this.#unknown.scan({ before }, WITHDRAWN_MAX).map((it): Withdrawn => [it]);
     return {
-      pending: pending.size > LISTED_MAX ? undefined : [...pending.values()],
+      pending: [...pending.values()],
       withdrawn: [...withdrawn.values(), ...unknown],
     };
-  }
-
-  /** The sequence numbers of the pending writes between two. */
-  pendingBetween(after: number, before: number): number[] {
-    return this.#writes.scan({ after, before }).flatMap((it) => (it.outcome ? [] : it.sequence));
   }
 
   /** A prediction may have had to wait for its rows. */

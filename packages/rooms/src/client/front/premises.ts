@@ -1,13 +1,19 @@
-/** Adds a write's premises (wire/premises.ts) to its `origin`. */
-import { WITHDRAWN_MAX } from '../../wire/premises.ts';
+/** Adds a write's premises (wire/premises.ts) to its `origin`, in the most exact form that fits. */
+import { WITHDRAWN_MAX, type Premise, type RowPremise } from '../../wire/premises.ts';
 import { ORIGIN_LENGTH_MAX, type NothingSeen, type Seen } from '../../wire/seen.ts';
-import { laneKeyOf, type NewWrite } from '../storage/format.ts';
+import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import { PendingChanges, type LaneState } from './pending-changes.ts';
 
-/** Sequence numbers can still get longer, and the session adds one. */
+/** Sequence numbers can still get longer. */
 const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
+/** If the premises are too many, only so many of each row stay. A write is then refused needlessly only if all of these fail. */
+const LATEST_COUNTS = [8, 1];
+/** A premise with more fields then stands for all. */
+const FIELDS_MAX = 16;
+/** How a range shows in an `origin`. */
+const HAS_RANGE = /,\[\[-\d+,\d+]],/;
 
 const changesOfTabs = /*@__PURE__*/ new WeakMap<OutboxMirror, Map<string, PendingChanges>>();
 
@@ -22,6 +28,36 @@ function changesIn(mirror: OutboxMirror, laneKey: string): PendingChanges {
   const changes = byLane.get(laneKey) ?? new PendingChanges();
   byLane.set(laneKey, changes);
   return changes;
+}
+
+function latestOf(premises: readonly RowPremise[], count: number): Premise[] {
+  const latest: Premise[] = [];
+  const countsByRow = new Map<number, number>();
+  for (const premise of [...premises].sort((one, other) => other[0] - one[0])) {
+    const [sequence, keyHash, tableHash, version, ...fields] = premise;
+    const listed = countsByRow.get(keyHash) ?? 0;
+    countsByRow.set(keyHash, listed + 1);
+    if (listed === count) latest.push([0, keyHash]);
+    else if (listed < count)
+      latest.push(fields.length > FIELDS_MAX ? [sequence, keyHash, tableHash, version] : premise);
+  }
+  return latest;
+}
+
+/** A write that has a range of its own is stored only if all earlier ones are. So the range begins there, and few writes are counted twice. */
+function rangeIn({ writes }: LaneState, before: number): Premise[] {
+  let first = before;
+  let count = 0;
+  for (
+    let it: StoredWrite | undefined;
+    (it = writes.scan({ before: first, isReversed: true }, 1)[0]);
+  ) {
+    if (it.outcome) break;
+    first = it.sequence;
+    count++;
+    if (HAS_RANGE.test(`${it.origin}`)) break;
+  }
+  return count > 0 ? [[-first, count]] : [];
 }
 
 /** Undefined if the write has none. The last two parameters are those of `PendingChanges.premisesOf`. */
@@ -42,15 +78,16 @@ export function originWithPremises(
   changes.catchUp(state);
   const { pending, withdrawn } = changes.premisesOf(write, before, keys, state);
   if (pending?.length === 0 && withdrawn.length === 0) return undefined;
-  const origin = pending && JSON.stringify([...seen, null, pending, withdrawn]);
-  if (origin && origin.length <= LENGTH_MAX) return origin;
-  const first = pending ? Math.min(...pending.map(([sequence]) => sequence)) : 0;
-  const range = changes.pendingBetween(first - 1, before);
-  const earliest = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
-  return JSON.stringify([
-    ...seen,
-    null,
-    range.length > 0 ? [[-range[0]!, range.length]] : [],
-    earliest.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]),
-  ]);
+  const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
+    JSON.stringify([...seen, null, premises, cancelled]);
+  const exact = pending && originOf(pending, withdrawn);
+  if (exact && exact.length <= LENGTH_MAX) return exact;
+  const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
+  const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
+  for (const count of pending ? LATEST_COUNTS : [])
+    for (const cancelled of [withdrawn, earliest]) {
+      const origin = originOf(latestOf(pending!, count), cancelled);
+      if (origin.length <= LENGTH_MAX) return origin;
+    }
+  return originOf(rangeIn(state, before), earliest);
 }

@@ -6,6 +6,7 @@ import { OutboxFull } from '@odradek/client/outbox-full';
 import { WAIT_OPTIONS } from '@odradek/client/retry';
 import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
+import { NOT_STORED } from '../../wire/premises.ts';
 import type { RoomWrite } from '../api.ts';
 import { RoomError } from '../errors.ts';
 import { noteClaims } from '../session/own-token.ts';
@@ -26,7 +27,7 @@ import { Timer } from '../timer.ts';
 import type { Unsent } from '../unsent.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
 import { idOf, type Changed } from './messages.ts';
-import { findNamed, withFinalNumbers, type NamedWrites } from './named-writes.ts';
+import { findNamed, withFinalNumbers, withNames, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import type { SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
@@ -112,12 +113,12 @@ export class Publisher {
     if (write instanceof Promise) write.catch(() => {});
     const queued = this.#enqueue();
     const show = (encoded: NewWrite): Promise<void> | undefined => {
-      queued.write = this.#withAddress(note?.(encoded) ?? encoded);
+      queued.write = this.#withAddress(note?.(encoded, queued.sequence) ?? encoded);
       if (note) queued.named = findNamed(queued.write, unstored);
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
-        writes: [[queued.number, queued.write]],
+        writes: [[queued.number, withNames(queued.write, queued.named)]],
         checking: this.#checking.values().next().value,
       });
       unstored.show(queued);
@@ -164,9 +165,13 @@ export class Publisher {
       await Promise.all(cancelled.map((name) => this.#markCancelled(name)));
       await this.#transact(async (transaction, head) => {
         const doubted = address && this.#isAddressDoubted ? { address } : undefined;
-        const rest = writes.flatMap(([number, it]) =>
-          isStored(head, front, number) ? [] : { ...it, madeAt: it.madeAt ?? doubted },
-        );
+        const left = writes.filter(([number]) => !isStored(head, front, number));
+        const sequences = new Map(left.map(([number], at) => [number, head.sequence + 1 + at]));
+        const rest = left.map(([, it]) => {
+          const write = { ...it, madeAt: it.madeAt ?? doubted };
+          const named = it.named && new Map(it.named);
+          return named ? withFinalNumbers(write, (each) => sequences.get(named.get(each)!)) : write;
+        });
         const numbers = writes.map(([number]) => number);
         // Notes without an address are those of an earlier release, which adopts them itself before it writes.
         const needsOrder = address !== undefined && !front.endsWith(DRAFTS);
@@ -266,7 +271,7 @@ export class Publisher {
 
   #noteReads(queued: Queued, note: SeenNote): Promise<void> {
     return this.#afterPrediction(queued.write!, () => {
-      queued.write = note(queued.write!, queued.sequence);
+      queued.write = note(queued.write!, queued.sequence, true);
       queued.named = findNamed(queued.write, this.#mirror.unstored);
     });
   }
@@ -358,13 +363,24 @@ export class Publisher {
     const id = this.#id;
     const own = batch.filter(({ number }) => !id || !isStored(head, id, number));
     const numbers = batch.map(({ number }) => number);
-    const sequences = new Map(own.map((it, at) => [it, head.sequence + 1 + at]));
-    const writes = own.map(({ write, named }) => withFinalNumbers(write!, named, sequences));
+    const places = new Map<UnstoredWrite, number>(own.map((it, at) => [it, at]));
     const appended = await append(
       transaction,
       id ? withStored(head, id, numbers) : head,
-      this.#isAddressDoubted ? writes.map((write) => this.#withAddress(write)) : writes,
-      (next) => next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
+      own.map(({ write }) => (this.#isAddressDoubted ? this.#withAddress(write!) : write!)),
+      {
+        fits: (next) =>
+          next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
+        complete(write, earlier) {
+          const { named } = own[earlier.length]!;
+          if (named === undefined) return write;
+          return withFinalNumbers(write, (sequence) => {
+            const it = named.get(sequence);
+            if (it?.hasFailed) return NOT_STORED;
+            return it && (earlier[places.get(it)!] ?? (it.assigned || it.sequence));
+          });
+        },
+      },
     );
     for (const queued of batch) queued.assigned = 0;
     for (const [at, queued] of own.entries()) queued.assigned = appended.writes[at]?.sequence ?? 0;

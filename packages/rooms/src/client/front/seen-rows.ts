@@ -16,8 +16,8 @@ import { contentOf } from './messages.ts';
 import { originWithPremises } from './premises.ts';
 import type { View } from './view.ts';
 
-/** Adds the `origin`. A call gets a more exact one with its `sequence`, when its prediction has run. */
-export type SeenNote = (write: NewWrite, sequence?: number) => NewWrite;
+/** Adds the `origin`. A call gets a more exact one when its prediction has run. A draft has no `sequence`. */
+export type SeenNote = (write: NewWrite, sequence?: number, isPredicted?: boolean) => NewWrite;
 
 /** So many earlier writes fit into an `origin` one by one, besides its rows. */
 const EARLIER_MAX = 24;
@@ -29,7 +29,9 @@ type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>;
 /** The keys of the rows to which a row may refer. */
 function keysIn(row: Content | undefined, tables: readonly string[]): string[] {
   try {
-    return Object.values(JSON.parse(utf8Decode(row!.value!))).flatMap((field) =>
+    const value: unknown = JSON.parse(utf8Decode(row!.value!));
+    // The only argument of a call may be a key.
+    return (typeof value === 'object' ? Object.values(value!) : [value]).flatMap((field) =>
       typeof field === 'object' ? [] : tables.map((table) => storedKeyOf(table, `${field}`)),
     );
   } catch {
@@ -45,6 +47,19 @@ const tablesIn = (views: readonly View<unknown, unknown>[]): string[] => [
   ...views.flatMap(({ topic }) => [...(topic.tables?.keys() ?? [])]),
 ];
 
+/** The keys in a write's fields or arguments, those in the shown rows with these keys, and so on. */
+function keysBehind(write: NewWrite, views: readonly View<unknown, unknown>[]): Set<string> {
+  const tables = tablesIn(views);
+  const keys = new Set([...(write.key ? [write.key] : []), ...keysIn(contentOf(write), tables)]);
+  let count = 0;
+  for (const key of keys)
+    for (const { shown } of views) {
+      const row = shown.table.entries.get(key)?.record;
+      if (row && ++count <= SEEN_ROWS_MAX) for (const next of keysIn(row, tables)) keys.add(next);
+    }
+  return keys;
+}
+
 /** Undefined unless the tab has shown rows of the lane under a view. */
 export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
   const views = viewsOf(room, lane);
@@ -56,7 +71,7 @@ export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
   if (!state) return undefined;
   const shown = views.map((view) => view.shown.table.entries);
   const tables = tablesIn(views);
-  return (write, sequence = 0) => {
+  return (write, sequence = Infinity, isPredicted = false) => {
     const keys = new Set<string>();
     const follow = (row: Content | undefined): void => {
       for (const key of keysIn(row, tables)) keys.add(key);
@@ -89,7 +104,9 @@ export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
         }
       return rows;
     };
-    const layers = views.flatMap(({ store }) => store.layers.get(sequence) ?? []);
+    const layers = isPredicted
+      ? views.flatMap(({ store }) => store.layers.get(sequence) ?? [])
+      : [];
     // The number stands for a list of rows.
     const ids = new Set(layers.flatMap(({ read }) => [...read]));
     const read = ids.has(0) ? null : rowsOf(ids as Set<string>);
@@ -107,7 +124,9 @@ export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
       state.boundMs ? 1 : 0,
     ];
     for (const id of ids) if (id !== 0) keys.add(id);
-    const origin = originWithPremises(room, write, seen, sequence || Infinity, keys);
+    // A call may have no prediction, or one that is late.
+    if (write.key === null) for (const key of keysBehind(write, views)) keys.add(key);
+    const origin = originWithPremises(room, write, seen, sequence, keys);
     return { ...write, origin: origin ?? JSON.stringify(seen) };
   };
 }
@@ -120,14 +139,6 @@ export function originOfRepeated(room: Context, write: NewWrite): string | undef
   const before = mirror.unstored.all.scan({}, 1)[0]?.sequence ?? Infinity;
   // A call has no prediction yet, so it may depend on any row.
   if (write.key === null) return originWithPremises(room, write, NOTHING_SEEN, before, undefined);
-  const views = viewsOf(room, write);
-  const tables = tablesIn(views);
-  const keys = new Set([write.key, ...keysIn(contentOf(write), tables)]);
-  let count = 0;
-  for (const key of keys)
-    for (const { shown } of views) {
-      const row = shown.table.entries.get(key)?.record;
-      if (row && ++count <= SEEN_ROWS_MAX) for (const next of keysIn(row, tables)) keys.add(next);
-    }
+  const keys = keysBehind(write, viewsOf(room, write));
   return originWithPremises(room, write, NOTHING_SEEN, before, keys);
 }

@@ -158,13 +158,18 @@ export const CANCELLED: WriteOutcome = {
 /** The writes of a front that have not reached the storage, with their numbers in ascending order. */
 export interface Unstored {
   readonly front: string;
-  readonly writes: readonly (readonly [number: number, write: NewWrite])[];
+  readonly writes: readonly (readonly [number: number, write: LeftWrite])[];
   /** Stored writes whose `isCancelled` has not reached the storage. */
   readonly cancelled?: readonly WriteName[];
   /** The number of the first write that a schema was still checking. From there on, `writes` may have gaps. */
   readonly checking?: number | undefined;
   /** Of the front, in the form of `StoredApp.addresses`. The storage may have dropped it before the front has noticed. */
   readonly address?: string | undefined;
+}
+
+export interface LeftWrite extends NewWrite {
+  /** The unstored writes of the same front that its `origin` names. */
+  readonly named?: readonly (readonly [sequence: number, number: number])[];
 }
 
 export type WriteName = readonly [writer: string, sequence: number];

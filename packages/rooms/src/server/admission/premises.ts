@@ -7,7 +7,7 @@ import type { AnyTopic } from '../../app/rules.ts';
 import { tablesOf } from '../../app/tables.ts';
 import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
-import { hashOfName, isRange } from '../../wire/premises.ts';
+import { hashOfName, isOfRow, isRange } from '../../wire/premises.ts';
 import type { Premise, RangePremise, RowPremise, Withdrawn } from '../../wire/premises.ts';
 import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
@@ -57,27 +57,41 @@ export async function whyPremiseFailed(
   if (named === undefined) return undefined;
   if (named === 'unreadable') return ORIGIN_UNREADABLE;
   const hashes = keys && new Set(keys.map((key) => hashOfText(key)));
-  const isTouched = ([, keyHash]: RowPremise): boolean => hashes?.has(keyHash) ?? true;
+  const isTouched = ([, keyHash]: Premise): boolean => hashes?.has(keyHash) ?? true;
+  const { services } = sender;
+  /** By the hash of a key, a premise of each row none of whose listed premises is stored. */
+  const failedRows = new Map<number, RowPremise | undefined>();
+  for (const premise of named.pending.filter(isOfRow).filter(isTouched)) {
+    const [sequence, keyHash] = premise;
+    if (await isStored(sender, partition, write, sequence)) failedRows.set(keyHash, undefined);
+    else if (mayHide(services, write, premise)) return PREMISE_FAILED;
+    else if (!failedRows.has(keyHash)) failedRows.set(keyHash, premise);
+  }
   for (const premise of named.pending) {
-    if (isRange(premise)) {
-      if (!(await isAllStored(sender, partition, write, premise))) return PREMISE_FAILED;
-    } else if (isTouched(premise) && !(await isStored(sender, partition, write, premise[0]))) {
-      if (mayHide(sender.services, write, premise)) return PREMISE_FAILED;
-    }
+    if (isRange(premise) && !(await isAllStored(sender, partition, write, premise)))
+      return PREMISE_FAILED;
+    const failed = isRange(premise) || isOfRow(premise) ? undefined : failedRows.get(premise[1]);
+    if (failed && mayHide(services, write, withAllFields(failed))) return PREMISE_FAILED;
   }
   for (const it of named.withdrawn) {
-    const isListed = it.length > 1;
-    if (isListed && !isTouched(it as RowPremise)) continue;
+    if (isOfRow(it) && !isTouched(it)) continue;
     if (!(await isStored(sender, partition, write, it[0]))) continue;
-    if (!isListed || mayHide(sender.services, write, it as RowPremise)) return CANCEL_FAILED;
+    if (!isOfRow(it) || mayHide(services, write, it)) return CANCEL_FAILED;
   }
   return undefined;
 }
 
+const withAllFields = ([sequence, keyHash, tableHash, version]: RowPremise): RowPremise => [
+  sequence,
+  keyHash,
+  tableHash,
+  version,
+];
+
 const isNumbers = (list: unknown): list is number[] =>
   Array.isArray(list) && list.every(Number.isSafeInteger);
 const isPremise = (it: unknown): boolean =>
-  isNumbers(it) && (it[0]! < 0 ? it.length === 2 : it.length >= 4);
+  isNumbers(it) && (it.length === 2 ? it[0]! <= 0 : it.length >= 4 && it[0]! >= 0);
 const isWithdrawn = (it: unknown): boolean => isNumbers(it) && (it.length === 1 || it.length >= 4);
 
 /** Undefined if the origin has none. */

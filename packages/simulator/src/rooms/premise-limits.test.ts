@@ -1,0 +1,184 @@
+/** Tests the premises of a write when sequence numbers change, and when they are too many for its `origin`. */
+import { defineApp } from '@odradek/rooms/app';
+import type { FrontOptions, RefusedWrite, Unstored } from '@odradek/rooms/client';
+import { childOf, table, topic } from '@odradek/rooms/strict';
+import { expect, it } from 'vitest';
+import { z } from 'zod';
+import { ROOM, startAttachments } from '../testing/attachment-world.ts';
+import { ClientPage, watched } from '../testing/client-page.ts';
+
+type Row = Record<string, string | number | boolean | undefined>;
+
+const SECRET = 'secret';
+const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
+const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+/** The page's description of `notes`. */
+const checkedNotes = table(tasks, 'notes', {
+  value: z.object({ of: z.string(), title: z.string() }).refine(async () => true),
+  indexes: { byTask: ['of'] },
+});
+
+async function start(options: Partial<FrontOptions> = {}) {
+  const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
+  const app = defineApp({
+    topics: { tasks, notes },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      'team/:id': {
+        read: () => true,
+        write: { tasks: isGood, notes: isGood },
+        view: {
+          tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
+          notes: childOf(tasks, 'of'),
+        },
+      },
+    },
+  });
+  const { world, run, server } = await startAttachments(app);
+  const onServer = server().room(ROOM);
+  await run(onServer.publish(tasks, { key: 'a', value: { title: 'public' } }));
+  const page = new ClientPage(world, 'bob');
+  const front = page.front(options);
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  await page.lead();
+  const room = front.room(ROOM);
+  watched(room.rows(tasks));
+  await world.wait(5000);
+  return {
+    ...{ world, run, page, front, room },
+    async refusals(): Promise<string[]> {
+      await run(front.flush());
+      await world.wait(100);
+      return refused.map(({ errorName }) => errorName);
+    },
+    shownToCat: async () =>
+      JSON.stringify(
+        (await run(onServer.read(tasks, { user: { id: 'cat' } }))).map(({ value }) => value),
+      ),
+  };
+}
+
+it('stores a child with an asynchronous schema whose parent is changed right after it', async () => {
+  const { run, room, refusals } = await start();
+  await run(
+    Promise.all([
+      room.publish(checkedNotes, { key: 'n', value: { of: 'a', title: 'closing' } }),
+      room.update(tasks, 'a', { isPrivate: true }),
+    ]),
+  );
+  expect(await refusals()).toEqual([]);
+});
+
+/** A tab ends before its transaction, and another one stores a write before it adopts what the first has left. */
+async function adoptLate(otherRoom: string, first: Row) {
+  const it = await start();
+  const { world, run, page, front } = it;
+  const kept: Unstored[] = [];
+  const ending = page.front({
+    keepUnstored: (unstored) => void kept.push(unstored),
+    storage: {
+      transact: (mode, work) =>
+        mode === 'read' ? page.storage.transact(mode, work) : new Promise(() => {}),
+    },
+  });
+  const room = ending.room(ROOM);
+  watched(room.rows(tasks));
+  await world.wait(5000);
+  void room.update(tasks, 'a', first);
+  void room.update(tasks, 'a', { title: SECRET });
+  await world.wait(1);
+  await run(front.room(otherRoom).publish(tasks, { key: 'b', value: {} }));
+  await run(front.flush());
+  await run(front.outbox.adopt({ ...kept[0]!, writes: kept.flatMap(({ writes }) => writes) }));
+  return it;
+}
+
+it('stores adopted writes although another tab has taken their numbers', async () => {
+  const { refusals } = await adoptLate('team/other', { isPrivate: true });
+  expect(await refusals()).toEqual([]);
+});
+
+it('refuses an adopted write behind a refused one although another tab has taken their numbers', async () => {
+  const { refusals, shownToCat } = await adoptLate(ROOM, { isPrivate: true, isBad: true });
+  await refusals();
+  expect(await shownToCat()).not.toContain(SECRET);
+});
+
+it('keeps an origin within its limit if the writes that it names have failed', async () => {
+  const { world, run, page, room, front } = await start();
+  const { transact } = page.storage;
+  let fail!: (error: Error) => void;
+  const gate = new Promise<never>((_, reject) => (fail = reject));
+  let isNext = true;
+  page.storage.transact = (mode, work) =>
+    mode !== 'read' && isNext ? ((isNext = false), gate) : transact(mode, work);
+  const failing = Array.from({ length: 55 }, (_, n) => room.update(tasks, 'a', { [`f${n}`]: n }));
+  const failed = Promise.allSettled(failing);
+  await world.wait(1);
+  const last = room.update(tasks, 'a', { title: 'later' });
+  fail(new Error('the disk has failed once'));
+  await run(Promise.all([failed, last]));
+  await world.wait(60_000);
+  const lengths = page.sent.flatMap((it) => (it.type === 'write' ? `${it.origin}`.length : []));
+  const { pending } = await run(front.outbox.unsent());
+  expect.soft(Math.max(...lengths)).toBeLessThanOrEqual(2048);
+  expect(pending).toBe(0);
+});
+
+it('stores a write behind many changes of its row although a write to another row is refused', async () => {
+  const { world, run, page, room, refusals } = await start();
+  page.setOffline(true);
+  await world.wait(100);
+  await run(room.update(tasks, 'a', { first: 0 }));
+  await run(room.publish(tasks, { key: 'unrelated', value: { isBad: true } }));
+  for (let n = 0; n < 80; n++) await run(room.update(tasks, 'a', { [`f${n}`]: n }));
+  page.setOffline(false);
+  expect(await refusals()).toEqual(['NotAllowed']);
+});
+
+it.each([
+  ['hides the row', { isPrivate: true, isBad: true }, 301],
+  ['no view reads', { isBad: true }, 1],
+])('judges 300 changes of a row behind a refused one that %s', async (_, first, count) => {
+  const { world, run, page, room, refusals } = await start();
+  page.setOffline(true);
+  await world.wait(100);
+  await run(room.update(tasks, 'a', first));
+  await run(
+    Promise.all(Array.from({ length: 300 }, (_, n) => room.update(tasks, 'a', { [`f${n}`]: n }))),
+  );
+  page.setOffline(false);
+  expect(await refusals()).toHaveLength(count);
+});
+
+it('refuses a write behind one that has not fitted into the outbox', async () => {
+  const { run, room, refusals, shownToCat } = await start({ maxPendingBytes: 1000 });
+  await run(
+    Promise.allSettled([
+      room.update(tasks, 'a', { isPrivate: true, text: 'x'.repeat(2000) }),
+      room.publish(tasks, { key: 'unrelated', value: {} }),
+      room.update(tasks, 'a', { title: SECRET }),
+    ]),
+  );
+  expect(await refusals()).toEqual(['Superseded']);
+  expect(await shownToCat()).not.toContain(SECRET);
+});
+
+it('sends 600 writes behind a change of 400 fields about as fast as behind one of 100', async () => {
+  async function secondsBehind(width: number): Promise<number> {
+    const { world, run, page, front, room } = await start();
+    page.setOffline(true);
+    await world.wait(100);
+    const fields = Array.from({ length: width }, (_, n) => [`f${n}`, n]);
+    await run(room.update(tasks, 'a', Object.fromEntries(fields)));
+    const keys = Array.from({ length: 600 }, (_, n) => `n${n}`);
+    await run(Promise.all(keys.map((key) => room.publish(notes, { key, value: { of: 'a' } }))));
+    page.setOffline(false);
+    let seconds = 0;
+    for (; (await run(front.outbox.unsent())).pending > 0; seconds++) await world.wait(1000);
+    return seconds;
+  }
+  const usual = await secondsBehind(100);
+  expect(await secondsBehind(400)).toBeLessThanOrEqual(2 * usual + 5);
+}, 60_000);
