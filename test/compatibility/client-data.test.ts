@@ -1,7 +1,7 @@
 /** Opens what client-data/make.mjs has stored with the commits that first wrote each format. */
 import { MemoryStorage, RoomFront, RoomSession } from '@odradek/rooms/client';
 import { claimStorage, linkDirectly, observerOf, type StorageKey } from '@odradek/rooms/client';
-import type { SessionOptions } from '@odradek/rooms/client';
+import type { SessionOptions, Unstored } from '@odradek/rooms/client';
 import { RoomProvider, yjsTopic } from '@odradek/yjs';
 import { expect, it, onTestFinished } from 'vitest';
 import { findFolderServer } from '../../packages/cli/src/commands/room/folder-server.ts';
@@ -28,7 +28,7 @@ import {
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles> &
-  Record<'tables' | 'cut' | 'folding' | 'whole' | 'brokers', string> &
+  Record<'tables' | 'cut' | 'folding' | 'whole' | 'brokers' | 'left', string> &
   Record<'wallTimeMs' | 'pid', number>;
 
 const noNetwork = (): Promise<never> => Promise.reject(new Error('no network'));
@@ -167,10 +167,8 @@ it.each([
   expect((await shop.get(staff, 'ann'))?.value).toEqual({ name: 'Annie', salary: 5 });
 });
 
-it.each([
-  ['stored', [], 6],
-  ['refused', ['NotAllowed', 'Superseded'], 5],
-])('a write finds out that its premise is %s', async (fate, errorNames, salary) => {
+/** Its view reads the name. Unless `fate` is 'stored', its rule refuses the name Anna. */
+function watchingNames(fate: string) {
   const { staff } = staffOf(product);
   const app = product.defineApp({
     topics: { staff },
@@ -183,6 +181,33 @@ it.each([
       },
     },
   });
+  return { app, staff };
+}
+
+it.each([
+  ['stored', [], 7],
+  ['refused', ['NotAllowed', 'Superseded'], 6],
+])(
+  'a write that a tab has left finds out that its premise is %s',
+  async (fate, errorNames, salary) => {
+    const { app, staff } = watchingNames(fate);
+    const { data, connect, shop } = await start('left-premises-690b2ae0', app);
+    expect(data.tables).toMatch(/,null,\[],\[\[1,/);
+    const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
+    const refused: string[] = [];
+    front.onRefused(({ errorName }) => refused.push(errorName));
+    await front.outbox.adopt(decodeValue(data.left) as Unstored);
+    await front.flush();
+    await expect.poll(() => refused).toEqual(errorNames);
+    expect((await shop.get(staff, 'ann'))?.value.salary).toBe(salary);
+  },
+);
+
+it.each([
+  ['stored', [], 6],
+  ['refused', ['NotAllowed', 'Superseded'], 5],
+])('a write finds out that its premise is %s', async (fate, errorNames, salary) => {
+  const { app, staff } = watchingNames(fate);
   const { data, connect, shop } = await start('premises-1cbdff67', app);
   const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
   const refused: string[] = [];

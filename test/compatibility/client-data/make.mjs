@@ -278,6 +278,32 @@ const FILLERS = {
   /** A pending update that rests on the change of another field. */
   premises: (stage) => renameOffline(stage, ['Anna'], { salary: 6 }),
 
+  /** A cancelled update, a pending one behind it, and the note of a tab that has ended before it could store two more. */
+  async 'left-premises'(stage) {
+    const { RoomFront, encodeValue, linkDirectly } = stage.product;
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+    const { front, session, dumps, room, options } = await startClient(stage);
+    const notes = [];
+    const transact = (mode, work) =>
+      mode === 'read' ? options.storage.transact(mode, work) : new Promise(() => {});
+    const keepUnstored = (note) => void notes.push(note);
+    const ending = new RoomFront({ ...options, storage: { transact }, keepUnstored });
+    linkDirectly(ending, session);
+    const stores = [room, ending.room('shop')].map((it) => it.rows(staff));
+    for (const rows of stores) rows.subscribe(() => {});
+    await until(() => stores.every((rows) => rows.get('ann') !== undefined));
+    await session.close();
+    void ending.room('shop').update(staff, 'ann', { name: 'Anna' });
+    void ending.room('shop').update(staff, 'ann', { salary: 7 });
+    (await room.update(staff, 'ann', { name: 'cancelled' })).cancel().catch(() => {});
+    await until(() => stores[0].get('ann').value.name === 'Ann');
+    await room.update(staff, 'ann', { salary: 6 });
+    await front.close();
+    const left = encodeValue({ ...notes[0], writes: notes.flatMap(({ writes }) => writes) });
+    return { tables: dumps.at(-1), left };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -323,6 +349,7 @@ async function make(kind, writeProgram) {
     'earlier-writes': product.staffOf,
     'relied-writes': product.staffOf,
     premises: product.staffOf,
+    'left-premises': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
     'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),
