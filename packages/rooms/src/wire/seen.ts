@@ -36,8 +36,14 @@ export type Seen = readonly [
 ];
 
 /** Stands in front of the premises of a write that `resend()` has made, which says nothing about what its user had seen. */
-export const NOTHING_SEEN = [null, null, [], null, 0] as const;
-export type NothingSeen = typeof NOTHING_SEEN;
+export type Resent = readonly [
+  offset: null,
+  /** The sequence numbers of its earlier attempts. Only pages read them. */
+  former: readonly number[],
+  named: readonly [],
+  read: null,
+  isWatched: 0,
+];
 
 /** Servers end the connection of a page that sends a longer one. */
 export const ORIGIN_LENGTH_MAX = 2048;

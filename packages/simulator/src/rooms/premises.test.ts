@@ -62,7 +62,9 @@ async function start({ isOpaque = false, show = showTables } = {}) {
       return 'reason' in verdict ? verdict : { relayed: { result: '1' } };
     },
   };
-  const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
+  const rules = { allowsAll: false };
+  const isGood = (_: unknown, { value }: { value: Row | null }): boolean =>
+    rules.allowsAll || !value?.isBad;
   const app = defineApp({
     topics: { tasks, notes, replies },
     authenticate: (_, { token }) => ({ id: token! }),
@@ -97,7 +99,7 @@ async function start({ isOpaque = false, show = showTables } = {}) {
   page.setOffline(true);
   await world.wait(100);
   return {
-    ...{ world, run, onServer, page, front, room, stores, refused, outside, outsideRuns },
+    ...{ world, run, onServer, page, front, room, stores, refused, rules, outside, outsideRuns },
     /** Resolves with the names of the refusals. */
     async comeBack(): Promise<string[]> {
       page.setOffline(false);
@@ -187,12 +189,13 @@ describe('a write behind a refused one that hides its row', () => {
     expect(await shownTo('bob')).not.toContain(SECRET);
   });
 
-  it('is refused if the first is a call, and resend() stores it', async () => {
+  it('is refused if the first is a call, and resend() stores it when that is discarded', async () => {
     const { run, room, comeBack, shownTo, refused } = await start();
     await run(room.mutate(hide, ''));
     await run(update(room));
     expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
     expect(await shownTo('bob')).not.toContain(SECRET);
+    await run(refused[0]!.discard());
     await run(refused[1]!.resend().then((write) => write.settled()));
     expect(await shownTo('cat')).toContain(SECRET);
   });
@@ -301,6 +304,26 @@ describe('a refused chain that is resent', () => {
       await comeBack();
       expect(await shownTo('bob')).not.toContain(SECRET);
     });
+
+    it.each(SECRETS)(
+      'stays refused if each attempt is answered before the next: %s',
+      async (_, write) => {
+        const { run, room, comeBack, shownTo, refused } = await start();
+        await run(hiding(room));
+        await run(write(room));
+        await comeBack();
+        for (const attempts of [1, 20, 2]) {
+          const second = refused.pop()!;
+          for (let attempt = 0; attempt < attempts; attempt++) {
+            await run(refused.pop()!.resend());
+            await comeBack();
+          }
+          await run(second.resend());
+          expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+        }
+        expect(await shownTo('bob')).not.toContain(SECRET);
+      },
+    );
   });
 
   it.each(SECRETS)('is stored behind a new write that hides the row: %s', async (_, write) => {
@@ -310,6 +333,7 @@ describe('a refused chain that is resent', () => {
     await comeBack();
     page.setOffline(true);
     await run(room.update(tasks, 'a', { isPrivate: true }));
+    await run(refused[0]!.discard());
     await run(refused.splice(0)[1]!.resend());
     expect(await comeBack()).toEqual([]);
     expect([await shownTo('bob'), await shownTo('cat')]).toEqual([
@@ -318,18 +342,51 @@ describe('a refused chain that is resent', () => {
     ]);
   });
 
-  it('stays refused in a new tab that shows no rows', async () => {
-    const { world, run, room, page, comeBack, shownTo } = await start();
+  it('is stored write by write when the cause has gone, also if each write changes a field of the view', async () => {
+    const { run, room, rules, comeBack, shownTo, refused } = await start();
     await run(badHiding(room));
-    await run(child(room));
-    await comeBack();
-    const inNewTab: RefusedWrite[] = [];
-    page.front().onRefused((write) => inNewTab.push(write));
-    await world.until(() => inNewTab.length === 2);
-    await run(Promise.all(inNewTab.splice(0).map((it) => it.resend())));
-    expect((await comeBack()).slice(2)).toEqual(['NotAllowed', 'Superseded']);
+    await run(room.update(notes, 'old', { of: 'a', title: SECRET }));
+    await run(room.update(notes, 'old', { title: 'more' }));
+    await run(room.update(notes, 'old', { of: 'hidden' }));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded', 'Superseded']);
+    rules.allowsAll = true;
+    for (const write of refused.splice(0)) {
+      await run(write.resend());
+      expect(await comeBack()).toEqual([]);
+    }
+    expect(await shownTo('cat')).toBe('[]');
+  });
+
+  it('stays refused write by write if its premises were too many to name', async () => {
+    const { run, room, comeBack, shownTo, refused } = await start();
+    const keys = Array.from({ length: 100 }, (_, n) => `wide${n}`);
+    await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
+    await run(badHiding(room));
+    for (const key of keys) await run(room.update(tasks, 'a', { [`${key}'s`]: SECRET }));
+    await run(room.mutate(touchAll, SECRET));
+    for (let round = 0; round < 2; round++) {
+      expect(await comeBack()).toHaveLength(102);
+      for (const write of refused.splice(0)) await run((await run(write.resend())).settled());
+    }
     expect(await shownTo('bob')).not.toContain(SECRET);
   });
+
+  it.each(hidings)(
+    'stays refused in a new tab that shows no rows, behind %s',
+    async (_, hiding) => {
+      const { world, run, room, page, comeBack, shownTo } = await start();
+      await run(hiding(room));
+      await run(child(room));
+      await comeBack();
+      page.setOffline(true);
+      const inNewTab: RefusedWrite[] = [];
+      page.front().onRefused((write) => inNewTab.push(write));
+      await world.until(() => inNewTab.length === 2);
+      await run(Promise.all(inNewTab.splice(0).map((it) => it.resend())));
+      expect((await comeBack()).slice(2)).toEqual(['NotAllowed', 'Superseded']);
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    },
+  );
 });
 
 describe('a write behind a cancelled one that would have made its row public', () => {
@@ -458,6 +515,7 @@ it('sends 500 resent calls in a time that grows with their number', async () => 
   expect(await comeBack()).toHaveLength(501);
   page.setOffline(true);
   await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
+  await run(refused[0]!.discard());
   await run(
     Promise.all(
       refused

@@ -1,6 +1,6 @@
 /** Adds a write's premises (wire/premises.ts) to its `origin`, in the most exact form that fits. */
-import { WITHDRAWN_MAX, type Premise, type RowPremise } from '../../wire/premises.ts';
-import { ORIGIN_LENGTH_MAX, type NothingSeen, type Seen } from '../../wire/seen.ts';
+import { UNCHECKABLE, WITHDRAWN_MAX, type Premise, type RowPremise } from '../../wire/premises.ts';
+import { ORIGIN_LENGTH_MAX, type Resent, type Seen } from '../../wire/seen.ts';
 import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
@@ -60,14 +60,15 @@ function rangeIn({ writes }: LaneState, before: number): Premise[] {
   return count > 0 ? [[-first, count]] : [];
 }
 
-/** Undefined if the write has none. The last two parameters are those of `PendingChanges.premisesOf`. */
+/** `before` and `keys` are those of `PendingChanges.premisesOf`. `kept` has further premises (resent-premises.ts). */
 export function originWithPremises(
   { mirror, user }: Pick<RoomContext, 'mirror' | 'user'>,
   write: NewWrite,
-  seen: Seen | NothingSeen,
+  seen: Seen | Resent,
   before: number,
   keys: ReadonlySet<string> | undefined,
-): string | undefined {
+  kept: readonly Premise[] = [],
+): string {
   const state: LaneState = {
     writes: mirror.lanes.snapshot(write),
     withdrawn: mirror.withdrawn.snapshot(write),
@@ -77,9 +78,9 @@ export function originWithPremises(
   const changes = changesIn(mirror, laneKeyOf(write));
   changes.catchUp(state);
   const { pending, withdrawn } = changes.premisesOf(write, before, keys, state);
-  if (pending?.length === 0 && withdrawn.length === 0) return undefined;
+  if (pending?.length === 0 && withdrawn.length + kept.length === 0) return JSON.stringify(seen);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
-    JSON.stringify([...seen, null, premises, cancelled]);
+    JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
   const exact = pending && originOf(pending, withdrawn);
   if (exact && exact.length <= LENGTH_MAX) return exact;
   const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
@@ -89,5 +90,7 @@ export function originWithPremises(
       const origin = originOf(latestOf(pending!, count), cancelled);
       if (origin.length <= LENGTH_MAX) return origin;
     }
-  return originOf(rangeIn(state, before), earliest);
+  const origin = originOf(rangeIn(state, before), earliest);
+  if (kept.length === 0 || origin.length <= LENGTH_MAX) return origin;
+  return JSON.stringify([...seen, null, [UNCHECKABLE], []]);
 }

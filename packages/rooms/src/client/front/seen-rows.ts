@@ -6,14 +6,15 @@ import { utf8Decode } from '@odradek/protocol/utf8';
 import { storedKeyOf } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
-import { NOTHING_SEEN, SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
+import { SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import type { Seen, SeenRow } from '../../wire/seen.ts';
-import type { NewWrite } from '../storage/format.ts';
+import type { NewWrite, StoredWrite } from '../storage/format.ts';
 import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf } from './messages.ts';
 import { originWithPremises } from './premises.ts';
+import { isUnderView, keptPremises, resentOf } from './resent-premises.ts';
 import type { View } from './view.ts';
 
 /** Adds the `origin`. A call gets a more exact one when its prediction has run. A draft has no `sequence`. */
@@ -21,8 +22,6 @@ export type SeenNote = (write: NewWrite, sequence?: number, isPredicted?: boolea
 
 /** So many earlier writes fit into an `origin` one by one, besides its rows. */
 const EARLIER_MAX = 24;
-/** An `origin` of this form shows that the topic has a view. */
-const NAMES_ROWS = /^\[.*\[/;
 
 type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>;
 
@@ -126,19 +125,24 @@ export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
     for (const id of ids) if (id !== 0) keys.add(id);
     // A call may have no prediction, or one that is late.
     if (write.key === null) for (const key of keysBehind(write, views)) keys.add(key);
-    const origin = originWithPremises(room, write, seen, sequence, keys);
-    return { ...write, origin: origin ?? JSON.stringify(seen) };
+    return { ...write, origin: originWithPremises(room, write, seen, sequence, keys) };
   };
 }
 
-/** The `origin` for a refused write that is made anew. It has only premises, and is undefined if there are none. */
-export function originOfRepeated(room: Context, write: NewWrite): string | undefined {
+/** The `origin` for a refused write that is made anew. Undefined unless its topic has a view. */
+export function originOfRepeated(room: Context, write: StoredWrite): string | undefined {
   const { mirror, shownOffsets } = room;
-  if (!shownOffsets.viewedIn(write) && !NAMES_ROWS.test(`${write.origin}`)) return undefined;
+  if (!shownOffsets.viewedIn(write) && !isUnderView(write)) return undefined;
   // The writes that are still unstored come behind this one.
   const before = mirror.unstored.all.scan({}, 1)[0]?.sequence ?? Infinity;
   // A call has no prediction yet, so it may depend on any row.
-  if (write.key === null) return originWithPremises(room, write, NOTHING_SEEN, before, undefined);
-  const keys = keysBehind(write, viewsOf(room, write));
-  return originWithPremises(room, write, NOTHING_SEEN, before, keys);
+  const keys = write.key === null ? undefined : keysBehind(write, viewsOf(room, write));
+  const kept = keptPremises(write, () => [
+    ...mirror.refused.values(),
+    ...mirror.lanes
+      .snapshot(write)
+      .scan({ before })
+      .filter(({ outcome }) => !outcome),
+  ]);
+  return originWithPremises(room, write, resentOf(write), before, keys, kept);
 }

@@ -8,7 +8,7 @@ it.each([undefined, 7, '[5]', '[5,7]', '[1,0,[],[[1,5,0,3]]]', '[1,0,[[1,5,0,3]]
 );
 
 it('reads the premises of a resent write, which names no rows', () => {
-  const origin = '[null,null,[],null,0,null,[[4,1,2,1,9],[-2,3]],[[5],[6,1,2,1]]]';
+  const origin = '[null,[2,7],[],null,0,null,[[4,1,2,1,9],[-2,3]],[[5],[6,1,2,1]]]';
   expect(premisesIn(origin)).toEqual({
     pending: [
       [4, 1, 2, 1, 9],

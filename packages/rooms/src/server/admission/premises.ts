@@ -25,7 +25,7 @@ const RANGE_MAX = 100_000;
 const PREMISE_FAILED: Refused = {
   errorName: 'Superseded',
   reason:
-    'an earlier write was refused or cancelled, and a view may read what that would have changed: other users might see this write if it is stored without it',
+    'an earlier write was refused or cancelled, and a view may read what that would have changed: other users might see this write if it is stored without it. If that write was refused, resend or discard it first',
 };
 
 const CANCEL_FAILED: Refused = {

@@ -38,7 +38,7 @@ export const ORIGIN_UNREADABLE: Refused = {
 };
 
 /** The forms of wire/seen.ts that name no rows. A tab that does not know its time bound has Infinity for it. */
-const NAMES_NO_ROWS = /^\[(-?[\d.]+|Infinity)(,\d+)?]$|^\[null,null,\[],null,/;
+const NAMES_NO_ROWS = /^\[(-?[\d.]+|Infinity)(,\d+)?]$|^\[null,(null|\[[\d,]*]),\[],null,/;
 
 /** The proof of a lost write is in base64. */
 export const hasProof = ({ origin }: WriteAge): boolean =>
