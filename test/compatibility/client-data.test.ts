@@ -217,6 +217,14 @@ it.each([
   expect((await shop.get(staff, 'ann'))?.value.salary).toBe(salary);
 });
 
+it('a resent write that names its earlier attempt is stored', async () => {
+  const { app, staff } = watchingNames('stored');
+  const { data, connect, shop } = await start('resent-attempt-12a8d736', app);
+  expect(data.tables).toContain('[null,[1],[],null,0]');
+  await (await connect(await storageWith(data.tables))).front.flush();
+  expect((await shop.get(staff, 'ann'))?.value.salary).toBe(6);
+});
+
 // The maker `made-at` has written both.
 it.each(['made-at-232611c3', 'held-writes-265795f5'])(
   'a write of %s knows the address at which it was made',

@@ -304,6 +304,24 @@ const FILLERS = {
     return { tables: dumps.at(-1), left };
   },
 
+  /** An update of a hidden field, which was refused and is pending again. */
+  async 'resent-attempt'(stage) {
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+    const { front, session, dumps, room } = await startClient(stage);
+    const refused = [];
+    front.onRefused((write) => refused.push(write));
+    const rows = room.rows(staff);
+    rows.subscribe(() => {});
+    await until(() => rows.get('ann') !== undefined);
+    await room.update(staff, 'ann', { salary: 6 });
+    await until(() => refused.length > 0);
+    await session.close();
+    await refused[0].resend();
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -349,6 +367,7 @@ async function make(kind, writeProgram) {
     'earlier-writes': product.staffOf,
     'relied-writes': product.staffOf,
     premises: product.staffOf,
+    'resent-attempt': product.staffOf,
     'left-premises': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
