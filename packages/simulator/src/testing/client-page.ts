@@ -229,7 +229,9 @@ export function replaceOrigins(connection: Connection, origin: string | number):
     for (const chunk of chunks) frames.add(chunk, false);
     for (let frame; (frame = frames.next());) {
       const message = frame.message as FromPage;
-      if (message.type === 'write' && message.origin !== undefined) message.origin = origin;
+      // The origin of a resent write says nothing about what the page was showing.
+      const hasOrigin = message.type === 'write' && message.origin !== undefined;
+      if (hasOrigin && !`${message.origin}`.startsWith('[null')) message.origin = origin;
       sent.push(frameHead(message, frame.body.length), frame.body);
     }
     return send(sent);
