@@ -1,4 +1,5 @@
 /** The app of model.ts. */
+import { deflateSync, inflateSync } from 'node:zlib';
 import {
   childOf,
   defineApp,
@@ -17,7 +18,6 @@ import {
   HIDDEN,
   INDEXES,
   VISIT_INDEXES,
-  withoutLongFronts,
   type Person,
   type Visit,
 } from './model.ts';
@@ -104,14 +104,17 @@ export const ask = mutation('ask', {
   async run(tx, question) {
     const options = optionsOf(question, TABLES);
     const rows = [...(await tx.query(options.query))];
-    return {
-      rows: withoutLongFronts(
-        rows.map(([key, it]) => plainTreeOf(question.with ? it : { key, value: it })),
-      ),
+    const answer = {
+      rows: rows.map(([key, it]) => plainTreeOf(question.with ? it : { key, value: it })),
       count: await tx.count(options.count),
     };
+    return deflateSync(JSON.stringify(answer)).toString('base64');
   },
 });
+
+/** Takes a result of `ask`, which is compressed because it may have only 16 KiB. */
+export const answerOfAsk = (result: unknown): unknown =>
+  JSON.parse(inflateSync(Buffer.from(result as string, 'base64')).toString());
 
 export const appOf = (people: readonly Person[]): App =>
   defineApp({

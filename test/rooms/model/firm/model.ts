@@ -222,7 +222,3 @@ export const secretsOf = ({ orders, customers, visits, audit }: Firm): string[] 
 
 /** Some indexed texts begin with this. */
 export const LONG_FRONT = 'b'.padEnd(256, '-');
-
-/** The result of a mutation has no room for many long texts. */
-export const withoutLongFronts = (value: unknown): unknown =>
-  JSON.parse(JSON.stringify(value).replaceAll(LONG_FRONT, ''));

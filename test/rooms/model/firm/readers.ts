@@ -6,7 +6,7 @@ import { groupsOf } from '../groups.ts';
 import type { Row } from '../questions.ts';
 import { featuresOf } from '../refinements.ts';
 import { featuresOfTree, plainTreeOf, treeOf, type Tree } from '../relations.ts';
-import { TABLES, ask, audit, orders, parts } from './app.ts';
+import { answerOfAsk, TABLES, ask, audit, orders, parts } from './app.ts';
 import { optionsOf } from './asking.ts';
 import type { Device } from './device.ts';
 import {
@@ -18,7 +18,6 @@ import {
   sievedOrders,
   tablesOf,
   windowOf,
-  withoutLongFronts,
 } from './model.ts';
 import type { Firm, Person, Question } from './model.ts';
 import { featuresOfSieve } from './sieves.ts';
@@ -172,14 +171,14 @@ export async function expectServer(
   expect(
     {
       code: await read({}),
-      mutation: (await room.mutate(ask, question, { user })).value,
+      mutation: answerOfAsk((await room.mutate(ask, question, { user })).value),
       forUser: await read({ user }),
       preload: { rows: first.rows.map(plainTreeOf), hasMore: first.hasMore },
     },
     `for ${subject}`,
   ).toEqual({
     code: all,
-    mutation: { rows: withoutLongFronts(all.rows), count: all.count },
+    mutation: { rows: all.rows, count: all.count },
     forUser: seen,
     preload: { rows: seen.rows, hasMore },
   });
