@@ -31,7 +31,7 @@ export const app = defineApp({
       write: { tasks: () => true, notes: () => true },
       mutations: [label, annotate],
       view: {
-        tasks: ({ id }, { value }) => id !== OUTSIDER || !value.isPrivate,
+        tasks: ({ id }, { value }) => id !== OUTSIDER || !value['isPrivate'],
         notes: childOf(tasks, 'of'),
       },
     },

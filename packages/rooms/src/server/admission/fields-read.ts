@@ -2,14 +2,11 @@
  * Tells from the source of a migration's function which fields of its row it can read. Running the function cannot prove
  * that it ignores a field, because it may look at a copy, or only at some rows. Its source can, if it is plain enough.
  */
+import { sourceOf, usesIn } from './function-source.ts';
 
-/** A function with at most one parameter. The groups are that parameter, without or within parentheses, and the body. */
-const FUNCTION = /^(?:([\w$]+)\s*=>|(?:function\b)?\s*[\w$]*\s*\(([^()]*)\)\s*(?:=>)?)\s*([^]*)$/;
 const IDENTIFIER = /^[\w$]+$/;
 /** An item of a destructuring pattern, such as `name`, `name: other` or `name = ''`. */
 const PATTERN_ITEM = /^([\w$]+)(?:\s*:\s*[\w$]+)?(?:\s*=\s*(?:[\w$.]+|''|""|\[\]))?$/;
-/** These reach the row without naming the parameter. */
-const INDIRECT = /\b(?:arguments|eval|this)\b|\[native code\]/;
 const END_OF_STATEMENT = /^\s*[;}]/;
 const INNER_FUNCTION = /=>|\bfunction\b/;
 
@@ -24,12 +21,11 @@ const SPREAD_IN_RETURN = /*@__PURE__*/ new RegExp(String.raw`\breturn\s*${SPREAD
  * @param returnsRow - whether its result is the new row, so that a field which is copied there keeps its name
  */
 export function fieldsReadBy(migrate: () => unknown, returnsRow: boolean): string[] | undefined {
-  const source = Function.prototype.toString.call(migrate);
-  const [, bare, listed, body] = FUNCTION.exec(source) ?? [];
-  if (body === undefined || INDIRECT.test(source)) return undefined;
+  const source = sourceOf(migrate);
+  if (source === undefined || /\bthis\b/.test(source.parameters + source.body)) return undefined;
   const through = (variable: string): string[] | undefined =>
-    fieldsReadThrough(variable, body, returnsRow);
-  const parameter = (bare ?? listed!).trim();
+    fieldsReadThrough(variable, source.body, returnsRow);
+  const parameter = source.parameters.trim();
   if (parameter === '') return [];
   if (IDENTIFIER.test(parameter)) return through(parameter);
   if (!/^\{[^{}]*\}$/.test(parameter)) return undefined;
@@ -50,13 +46,8 @@ function fieldsReadThrough(
   returnsRow: boolean,
 ): string[] | undefined {
   const fields: string[] = [];
-  for (const { 0: word, index } of body.matchAll(/[\w$]+/g)) {
-    if (word !== variable) continue;
-    const before = body.slice(0, index);
-    const after = body.slice(index + word.length);
-    const field = /^\s*\??\.\s*([\p{ID_Continue}$]+)/u.exec(after)?.[1];
-    // A method such as `valueOf` gets the whole row.
-    if (field !== undefined && !(field in Object.prototype)) fields.push(field);
+  for (const { members, before, after } of usesIn(body, (name) => name === variable)) {
+    if (members.length > 0) fields.push(members[0]!);
     else if (!returnsRow || !isReturned(before, after)) return undefined;
   }
   return fields;

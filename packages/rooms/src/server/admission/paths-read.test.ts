@@ -22,7 +22,15 @@ it.each([
   ['(user, { value }) => value[user.field]', ['value']],
   ['(user, { value }) => value.hasOwnProperty("a")', ['value']],
   ['(user, { value }) => ({ ...value }).a', ['value']],
-  ['(user, row) => { const { value } = row; return value.a; }', ['']],
+  ['(user, row) => { const { value } = row; return value.a; }', ['value']],
+  ['(_, { value }) => value["is-open"] || value?.[`b`]', ['value.is-open', 'value.b']],
+  ['(_, { value }) => value["a" + b] || value[`${c}`] || value["\\x61"]', ['value']],
+  ['(_, { value }) => value["hasOwnProperty"]("a")', ['value']],
+  ['(_, row) => { const { a, b: { c } } = row.value; return a && c; }', ['value.a', 'value.b.c']],
+  ['(_, { value }) => { let{a:x}=value\n return x }', ['value.a']],
+  ['(_, { value }) => { const { a, ...rest } = value; return rest.b; }', ['value']],
+  ['(_, { value }) => { const { a } = value\n [key]; return a; }', ['value']],
+  ['(_, { value }) => { let a; const all = { a } = value; return all.b; }', ['value']],
 ])('finds what %s reads', (source, paths) => expect(read(source)).toEqual(paths));
 
 it.each([

@@ -1,37 +1,31 @@
 /** Tells from the source of a function which parts of an argument it can read. Whatever is not plain counts as reading all. */
+import { sourceOf, usesIn, type Use } from './function-source.ts';
 
 /** Names that lead into the argument. Everything below the last one may be read, so an empty path is the whole argument. */
 export type Path = readonly string[];
 
 type Rule = (...args: never[]) => unknown;
 
-/** The groups are the only parameter without parentheses, or the list within them, and the body. */
-const FUNCTION =
-  /^(?:([\w$]+)\s*=>|(?:function\b)?\s*[\w$]*\s*\(([^()]*)\)\s*(?:=>|(?=\{)))([^]*)$/;
-/** These reach an argument without its name, as an escape in a name does. */
-const INDIRECT = /\b(?:arguments|eval)\b|\[native code\]|\\u/;
 /** A list of parameters that has only names and patterns of objects, without defaults, rests or comments. */
 const PLAIN_LIST = /^[\w$\s,:{}]*$/;
-const NAME = /[\p{ID_Continue}$]+/gu;
-const MEMBERS = /^(?:\s*\??\.\s*[\p{ID_Continue}$]+)*/u;
+/** Such as `const { a, b: c } =`. An assignment would not do, because its result is the whole object. */
+const DESTRUCTURING = /\b(?:const|let|var)\s*(\{[\w$\s,:{}]*\})\s*=\s*$/;
+const END_OF_DECLARATION = /^\s*[;,}]|^[ \t\r]*\n\s*[\w$]/;
 const WHOLE: readonly Path[] = [[]];
 
 /** `position` counts the parameters from 0. */
 export function pathsReadBy(rule: Rule, position: number): readonly Path[] {
-  const source = Function.prototype.toString.call(rule);
-  const [, bare, listed = bare, body] = FUNCTION.exec(source) ?? [];
-  if (body === undefined || INDIRECT.test(source) || !PLAIN_LIST.test(listed!)) return WHOLE;
-  const variables = variablesIn(listed!, position);
-  const paths: Path[] = [];
-  for (const { 0: name, index } of body.matchAll(NAME)) {
-    const start = variables.get(name);
-    if (start === undefined) continue;
-    const members = MEMBERS.exec(body.slice(index + name.length))![0].match(NAME) ?? [];
-    // A method such as `hasOwnProperty` gets the whole object.
-    const method = members.findIndex((member) => member in Object.prototype);
-    paths.push([...start, ...(method < 0 ? members : members.slice(0, method))]);
-  }
-  return paths;
+  const source = sourceOf(rule);
+  if (source === undefined || !PLAIN_LIST.test(source.parameters)) return WHOLE;
+  const variables = variablesIn(source.parameters, position);
+  return [...usesIn(source.body, (name) => variables.has(name))].flatMap((use) =>
+    destructuredAt(use).map((rest) => [...variables.get(use.variable)!, ...use.members, ...rest]),
+  );
+}
+
+function destructuredAt({ before, after }: Use): readonly Path[] {
+  const pattern = END_OF_DECLARATION.test(after) ? DESTRUCTURING.exec(before)?.[1] : undefined;
+  return pattern === undefined ? WHOLE : [...variablesIn(pattern, 0).values()];
 }
 
 /** The variables that one parameter of a plain list declares, each with the path of its value. */
