@@ -82,10 +82,10 @@ export function defineApp(options: AppOptions<User, Topics, string>): App {
     viewed: Object.fromEntries(
       patterns.map(({ pattern, rules }) => [pattern, [...rules.view!.keys()]]),
     ),
-    links: patterns.flatMap(({ rules }) =>
+    links: patterns.flatMap(({ pattern, rules }) =>
       [...(rules.view ?? [])].flatMap(([child, view]) => {
         const link = parentLinkOf(view);
-        return link ? [{ parent: link.parent.name, child }] : [];
+        return link ? [{ pattern, parent: link.parent.name, child, field: link.field }] : [];
       }),
     ),
     actors,

@@ -374,8 +374,8 @@ export interface App {
   readonly tables?: ReadonlyMap<string, Table>;
   /** Every pattern, in order, with the topics and tables that have a view there. */
   readonly viewed?: Readonly<Record<string, readonly string[]>>;
-  /** The names of the tables that each `childOf` links. */
-  readonly links?: readonly { readonly parent: string; readonly child: string }[];
+  /** The names of the tables that each `childOf` links, with its pattern and its field. */
+  readonly links?: readonly Readonly<Record<'pattern' | 'parent' | 'child' | 'field', string>>[];
   /** An app that an earlier version of this package has defined has none. */
   readonly actors?: readonly ActorKind[];
   /** Those of all patterns by name, and the names of their topics. */

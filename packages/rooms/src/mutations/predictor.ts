@@ -10,7 +10,7 @@ import type { OrderedMap } from '../client/store/ordered-map.ts';
 import type { Below, Layer, Records } from '../client/store/overlay.ts';
 import { sortableNumber, tableOfKey } from '../queries/tables.ts';
 import { hidingAs } from '../records/hidden-fields.ts';
-import { match } from '../records/patterns.ts';
+import { patternOf } from '../wire/patterns.ts';
 import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
@@ -22,15 +22,6 @@ const TIMEOUT_MS = 5000;
 
 /** The last run of each call. */
 export const predictions = /*@__PURE__*/ new WeakMap<Layer, Prediction<unknown>>();
-
-/** The parameters of a room, and the tables that have a view in it. */
-function patternOf(room: RoomContext): [params: DraftContext['params'], viewed: string[]] {
-  for (const [pattern, viewed] of Object.entries<string[]>(JSON.parse(room.patterns() ?? '{}'))) {
-    const params = match(pattern.split('/'), room.name);
-    if (params) return [params, viewed];
-  }
-  return [{}, []];
-}
 
 export class CallPredictor implements Predictor {
   readonly #topic: Mutation['topic'];
@@ -65,7 +56,7 @@ export class CallPredictor implements Predictor {
     this.#failures.delete(layer);
     if (verdict === undefined) return rows;
     if ('changes' in verdict) {
-      const [, viewed] = patternOf(this.#room);
+      const [, viewed] = patternOf(this.#room.name, this.#room.patterns());
       for (const [key, value] of verdict.changes) {
         const table = tableOfKey(key);
         if (table && (!held || held.lacksTables)) continue;
@@ -110,7 +101,7 @@ export class CallPredictor implements Predictor {
       return undefined;
     const { name: room, clock, report } = this.#room;
     const user = this.#room.user() ?? { id: '' };
-    const [params, viewed] = patternOf(this.#room);
+    const [params, viewed] = patternOf(this.#room.name, this.#room.patterns());
     const { timestampMs, sequence } = record;
     // Behind the events that the server has accepted.
     const eventKeyOf = (number: number): string =>

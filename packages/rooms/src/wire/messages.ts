@@ -4,6 +4,7 @@
  * know. The server closes the connection at a message that it does not know.
  */
 import type { Position } from '../records/room-record.ts';
+import type { Patterns } from './patterns.ts';
 
 export const PROTOCOL_VERSION = 1;
 /** The subprotocol of the WebSocket. A server accepts no connection without it. */
@@ -275,8 +276,8 @@ export type FromServer =
       versions?: Readonly<Record<string, number>> | undefined;
       /** Of the topics and tables that are past version 1. Only a server of an earlier release leaves it out. */
       laterVersions?: LaterVersions | undefined;
-      /** If the app has mutations: its patterns of rooms in their order, with the topics and tables that have a view. */
-      patterns?: Readonly<Record<string, readonly string[]>> | undefined;
+      /** If the app has mutations or views. */
+      patterns?: Patterns | undefined;
     }
   /** The last message. After `OtherUser` and `InvalidMessage`, connecting again in the same way does not help. */
   | {

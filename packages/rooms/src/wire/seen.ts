@@ -35,15 +35,20 @@ export type Seen = readonly [
   withdrawn?: readonly Withdrawn[],
 ];
 
-/** Stands in front of the premises of a write that `resend()` has made, which says nothing about what its user had seen. */
-export type Resent = readonly [
+/** Stands in front of the premises of a write that names no rows: `resend()` has made it, or a tab that has shown no stored row of the topic. */
+export type Unseen = readonly [
   offset: null,
   /** The sequence numbers of its earlier attempts. Only pages read them. */
   former: readonly number[],
   named: readonly [],
   read: null,
-  isWatched: 0,
+  /** The `origin` that the write would have without premises, or 0 for none. */
+  plain: string | 0,
 ];
+
+/** Leaves out the premises behind an `Unseen`. */
+export const plainOriginOf = <Origin>(origin: Origin): Origin | string | undefined =>
+  `${origin}`.startsWith('[null,') ? /"(\[.*?])"/.exec(`${origin}`)?.[1] : origin;
 
 /** Servers end the connection of a page that sends a longer one. */
 export const ORIGIN_LENGTH_MAX = 2048;

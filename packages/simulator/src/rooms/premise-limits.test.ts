@@ -1,7 +1,7 @@
 /** Tests the premises of a write when sequence numbers change, and when they are too many for its `origin`. */
 import { defineApp } from '@odradek/rooms/app';
 import type { FrontOptions, RefusedWrite, Unstored } from '@odradek/rooms/client';
-import { childOf, table, topic } from '@odradek/rooms/strict';
+import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
@@ -18,6 +18,12 @@ const checkedNotes = table(tasks, 'notes', {
   indexes: { byTask: ['of'] },
 });
 
+const rename = mutation('rename', {
+  topic: tasks,
+  args: z.string(),
+  run: (tx, title) => tx.update('a', { title }),
+});
+
 async function start(options: Partial<FrontOptions> = {}) {
   const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
   const app = defineApp({
@@ -27,6 +33,7 @@ async function start(options: Partial<FrontOptions> = {}) {
       'team/:id': {
         read: () => true,
         write: { tasks: isGood, notes: isGood },
+        mutations: [rename],
         view: {
           tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
           notes: childOf(tasks, 'of'),
@@ -71,7 +78,7 @@ it('stores a child with an asynchronous schema whose parent is changed right aft
 });
 
 /** A tab ends before its transaction, and another one stores a write before it adopts what the first has left. */
-async function adoptLate(otherRoom: string, first: Row) {
+async function adoptLate(otherRoom: string, first: Row, isCall = false) {
   const it = await start();
   const { world, run, page, front } = it;
   const kept: Unstored[] = [];
@@ -86,7 +93,7 @@ async function adoptLate(otherRoom: string, first: Row) {
   watched(room.rows(tasks));
   await world.wait(5000);
   void room.update(tasks, 'a', first);
-  void room.update(tasks, 'a', { title: SECRET });
+  void (isCall ? room.mutate(rename, SECRET) : room.update(tasks, 'a', { title: SECRET }));
   await world.wait(1);
   await run(front.room(otherRoom).publish(tasks, { key: 'b', value: {} }));
   await run(front.flush());
@@ -104,6 +111,18 @@ it('refuses an adopted write behind a refused one although another tab has taken
   await refusals();
   expect(await shownToCat()).not.toContain(SECRET);
 });
+
+it.each([
+  [true, ['NotAllowed', 'Superseded']],
+  [false, []],
+])(
+  'judges an adopted call, whose rows no tab has noted, by all writes in front of it: %s',
+  async (isBad, expected) => {
+    const { refusals } = await adoptLate('team/other', { isPrivate: true, isBad }, true);
+    await refusals();
+    expect(await refusals()).toEqual(expected);
+  },
+);
 
 it('keeps an origin within its limit if the writes that it names have failed', async () => {
   const { world, run, page, room, front } = await start();

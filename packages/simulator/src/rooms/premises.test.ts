@@ -50,10 +50,30 @@ const unpredicted = mutation('unpredicted', {
   run: (tx, { id, title }) => (tx.isServer ? tx.update(id, { title }) : undefined),
 });
 
+const unnamed = mutation('unnamed', {
+  ...options,
+  run: (tx, title) => (tx.isServer ? tx.update('a', { title }) : undefined),
+});
+/** A page's prediction of `slow` waits for this. */
+let gate = Promise.resolve();
+function holdPrediction(): () => void {
+  let goOn!: () => void;
+  gate = new Promise((resolve) => (goOn = resolve));
+  return goOn;
+}
+const slow = mutation('slow', {
+  ...options,
+  async run(tx, title) {
+    if (!tx.isServer) await gate;
+    await tx.update('a', title ? { title } : { isPrivate: true });
+    if (tx.isServer && !title) refuse('only an admin may do that');
+  },
+});
+
 const isVisible = (id: string, value: Row): boolean => !value.isPrivate || id !== 'cat';
 
 /** Bob is offline, and his page shows the rows. The servers refuse a row with `isBad`, and each call of `hide`. */
-async function start({ isOpaque = false, show = showTables } = {}) {
+async function start({ isOpaque = false, show = showTables, isNew = false } = {}) {
   const outsideRuns: unknown[] = [];
   const outside: Mutation = {
     ...inDatabase,
@@ -72,7 +92,18 @@ async function start({ isOpaque = false, show = showTables } = {}) {
       'team/:id': {
         read: () => true,
         write: { tasks: isGood, notes: isGood, replies: isGood },
-        mutations: [rename, annotate, touchAll, idle, hide, share, unpredicted, outside],
+        mutations: [
+          rename,
+          annotate,
+          touchAll,
+          idle,
+          hide,
+          share,
+          unpredicted,
+          unnamed,
+          slow,
+          outside,
+        ],
         view: {
           tasks: isOpaque
             ? ({ id }, { value }) => isVisible(id, value)
@@ -92,6 +123,7 @@ async function start({ isOpaque = false, show = showTables } = {}) {
   const front = page.front();
   const refused: RefusedWrite[] = [];
   front.onRefused((write) => refused.push(write));
+  page.setOffline(isNew);
   await page.lead();
   const room = front.room(ROOM);
   const stores = show(room);
@@ -118,6 +150,10 @@ function showTables(room: Room): readonly { stop(): void }[] {
   return [tasks, notes, replies].map((it) => watched(room.rows(it)));
 }
 
+function showTasks(room: Room): readonly { stop(): void }[] {
+  return [watched(query(room, tasks, { limit: 100 }))];
+}
+
 const showQueries = (room: Room): readonly { stop(): void }[] =>
   [tasks, notes, replies].map((it) => watched(query(room, it, { limit: 100 })));
 
@@ -137,6 +173,7 @@ const SECRETS: [string, Writing][] = [
   ],
   ['a call that changes the row', (room) => room.mutate(rename, SECRET)],
   ['a call without a prediction', (room) => room.mutate(unpredicted, { id: 'a', title: SECRET })],
+  ['a call without a prediction or a key', (room) => room.mutate(unnamed, SECRET)],
   ['a call that adds a child', (room) => room.mutate(annotate, SECRET)],
 ];
 
@@ -283,6 +320,86 @@ describe('a write behind a refused one that hides its row', () => {
     await comeBack();
     await run(update(room));
     expect(await comeBack()).toEqual(['NotAllowed']);
+  });
+});
+
+describe.each<[string, Parameters<typeof start>[0]]>([
+  ['shows no rows', { show: () => [] }],
+  ['lacks the rows between a grandchild and its task', { show: showTasks }],
+  ['has never reached a server', { isNew: true }],
+])('in a tab that %s', (_, given) => {
+  const moved: Writing = (room) => room.update(notes, 'old', { title: SECRET });
+  const writes = [...SECRETS, ['an update of a child', moved] as const];
+
+  it.each(writes)('%s is refused behind a refused write that hides it', async (_, write) => {
+    const { run, room, comeBack, shownTo } = await start(given);
+    await run(badHiding(room));
+    await run(write(room));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it.each(writes)(
+    '%s is stored behind a refused write that hides another row',
+    async (_, write) => {
+      const { run, room, comeBack, shownTo } = await start(given);
+      await run(room.update(tasks, 'a', { count: 1 }));
+      await run(room.update(tasks, 'hidden', { isPrivate: true, isBad: true }));
+      await run(write(room));
+      expect(await comeBack()).toEqual(['NotAllowed']);
+      expect(await shownTo('cat')).toContain(SECRET);
+    },
+  );
+});
+
+it('refuses a write behind a refused one that hides a row, in a room that was empty', async () => {
+  const { world, run, front, page, comeBack } = await start();
+  page.setOffline(false);
+  const room = front.room('team/empty');
+  showTables(room);
+  await world.wait(5000);
+  page.setOffline(true);
+  await run(room.publish(tasks, { key: 'a', value: {} }));
+  await run(badHiding(room));
+  await run(update(room));
+  expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+});
+
+describe('with a prediction that is not ready', () => {
+  it.each(SECRETS)(
+    '%s is refused in the tick of a call that fails to hide it',
+    async (_, write) => {
+      const { run, room, comeBack, shownTo } = await start();
+      await run(Promise.all([room.mutate(hide, ''), write(room)]));
+      expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+      expect(await shownTo('bob')).not.toContain(SECRET);
+    },
+  );
+
+  it('a call is refused behind a refused write that hides its row', async () => {
+    const { world, run, room, comeBack, shownTo } = await start();
+    await run(badHiding(room));
+    const goOn = holdPrediction();
+    const call = room.mutate(slow, SECRET);
+    await world.wait(100);
+    goOn();
+    await run(call);
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
+  });
+
+  it.each(SECRETS)('%s is refused once the page has shown the row as hidden', async (_, write) => {
+    const { world, run, room, comeBack, shownTo } = await start();
+    const goOn = holdPrediction();
+    const first = room.mutate(slow, '');
+    await world.wait(100);
+    const second = room.update(tasks, 'hidden', { count: 1 });
+    await world.wait(100);
+    goOn();
+    await run(Promise.all([first, second]));
+    await run(write(room));
+    expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
+    expect(await shownTo('bob')).not.toContain(SECRET);
   });
 });
 
@@ -486,9 +603,10 @@ it.each([
 ])('a call checks more earlier writes than it can name: %s', async (isBad, refusals) => {
   const { run, room, comeBack } = await start();
   const keys = Array.from({ length: 100 }, (_, n) => `wide${n}`);
+  await run(room.publish(tasks, { key: 'first', value: {} }));
+  await run(room.mutate(idle, ''));
   await run(Promise.all(keys.map((key) => room.publish(tasks, { key, value: {} }))));
   await run(room.update(tasks, 'wide99', { isPrivate: true, isBad }));
-  await run(room.mutate(idle, ''));
   await run(room.publish(tasks, { key: 'never there', value: null }));
   await run(room.update(tasks, 'a', {}));
   await run(room.mutate(touchAll, SECRET));

@@ -5,7 +5,7 @@ import { hashOfText } from '../../records/digest.ts';
 import { fieldsOf } from '../../records/patch.ts';
 import type { Content } from '../../records/room-record.ts';
 import { AUTHOR_FIELD, WITHDRAWN_MAX, hashOfName } from '../../wire/premises.ts';
-import type { RowPremise, Withdrawn } from '../../wire/premises.ts';
+import type { RangePremise, RowPremise, Withdrawn } from '../../wire/premises.ts';
 import type { NewWrite, StoredWrite } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import { contentOf } from './messages.ts';
@@ -36,6 +36,17 @@ interface Field extends Place {
   readonly withdrawn: Sequences;
 }
 
+/** The rows on which a write may depend. */
+export interface Reach {
+  /** Their stored keys. A row with the same key in another table counts too, because a field does not tell to which table it refers. */
+  readonly keys: ReadonlySet<string>;
+  /** Whether any row of that table may be one as well. Undefined if that holds for none. */
+  readonly hasTable?: ((table: string) => boolean) | undefined;
+}
+
+/** The changed fields of a row, by `idOf`. */
+type Row = Map<string, Field>;
+
 export interface Premises {
   /** Undefined if they are too many to list. */
   readonly pending: RowPremise[] | undefined;
@@ -44,6 +55,10 @@ export interface Premises {
 
 /** The premises of more rows would not fit into an `origin`. */
 const ROWS_MAX = 100;
+/** It would take too long to look at more changed fields for each write. */
+const FIELDS_MAX = 1000;
+/** So many of the latest calls whose predictions had written nothing are looked at again for a write that may depend on any row. */
+const LATE_CALLS_MAX = 100;
 
 const idOf = ({ key, version, name }: Place): string => JSON.stringify([key, version, name]);
 
@@ -74,12 +89,16 @@ function addTo(premises: Map<string, [...RowPremise]>, sequence: number, field: 
 }
 
 export class PendingChanges {
-  /** By the key that a row has in its table, which is what other rows refer to, and then by `idOf`. */
-  readonly #rows = new Map<string, Map<string, Field>>();
+  /** By table, and then by the key that a row has there. */
+  readonly #tables = new Map<string, Map<string, Row>>();
   /** What each write changes, by its sequence number. A call that this tab has not predicted is missing. */
   readonly #changes = new Map<number, Field[]>();
   /** The withdrawn calls that are missing there. */
   readonly #unknown: Sequences = new OrderedMap();
+  /** The pending calls that have no changes so far. */
+  readonly #late: Sequences = new OrderedMap();
+  /** The writes that are neither answered nor withdrawn. */
+  readonly #open: Sequences = new OrderedMap();
   #writes: Writes = new OrderedMap();
   #withdrawn: Writes = new OrderedMap();
 
@@ -94,6 +113,7 @@ export class PendingChanges {
       // The store that has predicted a call may have closed, so a call that is only stored anew keeps its changes.
       if (!isOpen || write.timestampMs !== before?.timestampMs) this.#forget(sequence);
       if (!isOpen) continue;
+      this.#open.set(sequence, sequence);
       this.#learn(write, state);
       if (withdrawn.get(sequence)) this.#withdraw(sequence);
     }
@@ -101,41 +121,64 @@ export class PendingChanges {
     this.#withdrawn = withdrawn;
   }
 
-  /**
-   * @param before - only the writes in front of this sequence number count
-   * @param keys - the stored keys of the rows that the write may depend on, or undefined if these may be any
-   */
-  premisesOf(
-    write: NewWrite,
-    before: number,
-    keys: ReadonlySet<string> | undefined,
-    state: LaneState,
-  ): Premises {
+  /** Only the writes in front of the sequence number `before` count. */
+  premisesOf(write: NewWrite, before: number, reach: Reach, state: LaneState): Premises {
     const pending = new Map<string, [...RowPremise]>();
     const withdrawn = new Map<string, [...RowPremise]>();
     let ownNames: string[] | undefined;
     const overwrites = ({ key, name }: Place): boolean =>
       key === write.key &&
       (!write.removed || (ownNames ??= [AUTHOR_FIELD, ...namesInUpdate(write)]).includes(name!));
-    if (this.#writes.size > 0) for (const key of keys ?? []) this.#learnLateCalls(key, state);
-    if (keys === undefined && this.#rows.size > ROWS_MAX) {
-      const earliest = this.#withdrawn.scan({ before }, WITHDRAWN_MAX);
-      return { pending: undefined, withdrawn: earliest.map(({ sequence }) => [sequence]) };
-    }
-    for (const id of keys ? new Set(Array.from(keys, keyInTable)) : this.#rows.keys()) {
-      for (const field of this.#rows.get(id)?.values() ?? []) {
+    const rows = this.#rowsIn(reach, state);
+    if (rows === undefined) return { pending: undefined, withdrawn: this.withdrawnBefore(before) };
+    for (const row of rows)
+      for (const field of row.values()) {
         if (overwrites(field)) continue;
         const [last] = field.pending.scan({ before, isReversed: true }, 1);
         if (last !== undefined) addTo(pending, last, field);
         for (const sequence of field.withdrawn.scan({ after: last, before }, WITHDRAWN_MAX))
           addTo(withdrawn, sequence, field);
       }
-    }
     const unknown = this.#unknown.scan({ before }, WITHDRAWN_MAX).map((it): Withdrawn => [it]);
     return {
       pending: [...pending.values()],
       withdrawn: [...withdrawn.values(), ...unknown],
     };
+  }
+
+  /** The earliest withdrawn writes, each of which may have changed anything. */
+  withdrawnBefore(before: number): Withdrawn[] {
+    return this.#withdrawn.scan({ before }, WITHDRAWN_MAX).map(({ sequence }) => [sequence]);
+  }
+
+  /** Stands for all pending writes in front of that sequence number, unless the tab knows no change of any. */
+  rangeBefore(before: number): RangePremise[] {
+    const [first] = this.#open.scan({ before }, 1);
+    if (first === undefined || this.#tables.size === 0) return [];
+    return [[-first, this.#open.size - this.#open.scan({ after: before - 1 }).length]];
+  }
+
+  /** Undefined if they are too many. */
+  #rowsIn({ keys, hasTable }: Reach, state: LaneState): Set<Row> | undefined {
+    if (this.#writes.size > 0) for (const key of keys) this.#learnLateCalls(key, state);
+    if (hasTable)
+      for (const sequence of this.#late.scan({ isReversed: true }, LATE_CALLS_MAX))
+        this.#learn(this.#writes.get(sequence)!, state);
+    const rows = new Set<Row>();
+    for (const [table, byKey] of this.#tables) {
+      const isWhole = hasTable?.(table);
+      if (isWhole && byKey.size > ROWS_MAX) return undefined;
+      for (const key of isWhole ? byKey.keys() : keys) {
+        const row = byKey.get(keyInTable(key));
+        if (row && row.size > FIELDS_MAX) return undefined;
+        if (row) rows.add(row);
+      }
+    }
+    return rows;
+  }
+
+  #rowAt(key: string): Row | undefined {
+    return this.#tables.get(tableOfKey(key))?.get(keyInTable(key));
   }
 
   /** A prediction may have had to wait for its rows. */
@@ -165,6 +208,7 @@ export class PendingChanges {
           if (row) add(rowKey, row, differingNames(row, store.before(rowKey, sequence)));
         }
       }
+      this.#late.set(sequence, this.#changes.get(sequence)?.length ? undefined : sequence);
       return;
     }
     if (this.#changes.has(sequence)) return;
@@ -178,8 +222,7 @@ export class PendingChanges {
   #namesInWhole(key: string, row: Content, views: LaneState['views']): string[] | null {
     const confirmed = views.map(({ store }) => store.confirmed(key)).find(Boolean);
     const names = differingNames(row, confirmed);
-    for (const earlier of this.#rows.get(keyInTable(key))?.values() ?? []) {
-      if (earlier.key !== key) continue;
+    for (const earlier of this.#rowAt(key)?.values() ?? []) {
       if (earlier.name === null) return null;
       names?.push(earlier.name);
     }
@@ -187,8 +230,9 @@ export class PendingChanges {
   }
 
   #add(sequence: number, place: Place): void {
-    const id = keyInTable(place.key);
-    const row = this.#rows.get(id) ?? new Map<string, Field>();
+    const table = tableOfKey(place.key);
+    const byKey = this.#tables.get(table) ?? new Map<string, Row>();
+    const row = this.#rowAt(place.key) ?? new Map<string, Field>();
     const field = row.get(idOf(place)) ?? {
       ...place,
       pending: new OrderedMap(),
@@ -196,11 +240,13 @@ export class PendingChanges {
     };
     if (field.pending.get(sequence) ?? field.withdrawn.get(sequence)) return;
     field.pending.set(sequence, sequence);
-    this.#rows.set(id, row.set(idOf(place), field));
+    byKey.set(keyInTable(place.key), row.set(idOf(place), field));
+    this.#tables.set(table, byKey);
     this.#changes.get(sequence)!.push(field);
   }
 
   #withdraw(sequence: number): void {
+    for (const all of [this.#late, this.#open]) all.set(sequence, undefined);
     if (!this.#changes.has(sequence)) this.#unknown.set(sequence, sequence);
     for (const { pending, withdrawn } of this.#changes.get(sequence) ?? []) {
       pending.set(sequence, undefined);
@@ -210,14 +256,16 @@ export class PendingChanges {
 
   #forget(sequence: number): void {
     for (const field of this.#changes.get(sequence) ?? []) {
-      const id = keyInTable(field.key);
-      const row = this.#rows.get(id)!;
+      const table = tableOfKey(field.key);
+      const byKey = this.#tables.get(table)!;
+      const row = this.#rowAt(field.key)!;
       field.pending.set(sequence, undefined);
       field.withdrawn.set(sequence, undefined);
       if (field.pending.size + field.withdrawn.size === 0) row.delete(idOf(field));
-      if (row.size === 0) this.#rows.delete(id);
+      if (row.size === 0) byKey.delete(keyInTable(field.key));
+      if (byKey.size === 0) this.#tables.delete(table);
     }
     this.#changes.delete(sequence);
-    this.#unknown.set(sequence, undefined);
+    for (const all of [this.#unknown, this.#late, this.#open]) all.set(sequence, undefined);
   }
 }

@@ -1,10 +1,10 @@
 /** Adds a write's premises (wire/premises.ts) to its `origin`, in the most exact form that fits. */
 import { UNCHECKABLE, WITHDRAWN_MAX, type Premise, type RowPremise } from '../../wire/premises.ts';
-import { ORIGIN_LENGTH_MAX, type Resent, type Seen } from '../../wire/seen.ts';
+import { ORIGIN_LENGTH_MAX, type Unseen, type Seen } from '../../wire/seen.ts';
 import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
-import { PendingChanges, type LaneState } from './pending-changes.ts';
+import { PendingChanges, type LaneState, type Reach } from './pending-changes.ts';
 
 /** Sequence numbers can still get longer. */
 const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
@@ -60,13 +60,17 @@ function rangeIn({ writes }: LaneState, before: number): Premise[] {
   return count > 0 ? [[-first, count]] : [];
 }
 
-/** `before` and `keys` are those of `PendingChanges.premisesOf`. `kept` has further premises (resent-premises.ts). */
+/**
+ * @param before - as for `PendingChanges.premisesOf`
+ * @param reach - undefined makes all earlier writes count, at a constant cost
+ * @param kept - further premises (resent-premises.ts)
+ */
 export function originWithPremises(
   { mirror, user }: Pick<RoomContext, 'mirror' | 'user'>,
   write: NewWrite,
-  seen: Seen | Resent,
+  seen: Seen | Unseen,
   before: number,
-  keys: ReadonlySet<string> | undefined,
+  reach: Reach | undefined,
   kept: readonly Premise[] = [],
 ): string {
   const state: LaneState = {
@@ -77,10 +81,15 @@ export function originWithPremises(
   };
   const changes = changesIn(mirror, laneKeyOf(write));
   changes.catchUp(state);
-  const { pending, withdrawn } = changes.premisesOf(write, before, keys, state);
-  if (pending?.length === 0 && withdrawn.length + kept.length === 0) return JSON.stringify(seen);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
     JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
+  if (reach === undefined) {
+    const range = changes.rangeBefore(before);
+    const cancelled = changes.withdrawnBefore(before);
+    return range.length + cancelled.length > 0 ? originOf(range, cancelled) : JSON.stringify(seen);
+  }
+  const { pending, withdrawn } = changes.premisesOf(write, before, reach, state);
+  if (pending?.length === 0 && withdrawn.length + kept.length === 0) return JSON.stringify(seen);
   const exact = pending && originOf(pending, withdrawn);
   if (exact && exact.length <= LENGTH_MAX) return exact;
   const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);

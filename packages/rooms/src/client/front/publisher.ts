@@ -29,7 +29,7 @@ import { append, appendLeft, isStored, withStored, type Appended } from './appen
 import { idOf, type Changed } from './messages.ts';
 import { findNamed, withFinalNumbers, withNames, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
-import type { SeenNote } from './seen-rows.ts';
+import type { NoteStage, SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
 
@@ -62,7 +62,7 @@ export type Release = (hasFailed?: boolean) => void;
 
 interface Queued extends UnstoredWrite {
   /** Resolves when it may be stored. */
-  checked?: Promise<void> | undefined;
+  checked?: Promise<NoteStage | void> | undefined;
   release?: Release | undefined;
   named?: NamedWrites | undefined;
   readonly resolve: (write: RoomWrite) => void;
@@ -70,6 +70,10 @@ interface Queued extends UnstoredWrite {
 }
 
 const ignore = (): void => {};
+
+/** A late prediction may still change those behind it. */
+const stageOf = async (...stages: Queued['checked'][]): Promise<NoteStage> =>
+  (await Promise.all(stages)).includes('late') ? 'late' : 'predicted';
 
 const BATCH_MAX = 500;
 /** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
@@ -91,6 +95,8 @@ export class Publisher {
   readonly #checking = new Set<number>();
   #count = 0;
   #draftCount = 0;
+  /** Resolves when the calls under a view are predicted. Undefined if all are. */
+  #predicting: Promise<NoteStage> | undefined;
   /** As in `madeAt`. */
   #isAddressDoubted = false;
   /** Settles when all that was asked for so far is stored. */
@@ -112,17 +118,29 @@ export class Publisher {
     const { unstored, lanes } = this.#mirror;
     if (write instanceof Promise) write.catch(() => {});
     const queued = this.#enqueue();
-    const show = (encoded: NewWrite): Promise<void> | undefined => {
-      queued.write = this.#withAddress(note?.(encoded, queued.sequence) ?? encoded);
-      if (note) queued.named = findNamed(queued.write, unstored);
+    const earlier = note && this.#predicting;
+    // The rows of this call, or of a call in front of this write, are known only from its prediction.
+    const isEarly = note && (isCall || earlier);
+    const show = (encoded: NewWrite): Promise<NoteStage> | undefined => {
+      const plain = this.#withAddress(encoded);
+      const noted = (stage?: NoteStage): [NewWrite, NamedWrites | undefined] => {
+        const it = note?.(plain, queued.sequence, stage) ?? plain;
+        return [it, it === plain ? undefined : findNamed(it, unstored)];
+      };
+      const first = noted();
+      [queued.write, queued.named] = first;
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
-        writes: [[queued.number, withNames(queued.write, queued.named)]],
+        writes: [[queued.number, withNames(...(isEarly ? noted('left') : first))]],
         checking: this.#checking.values().next().value,
       });
       unstored.show(queued);
-      return isCall && note ? this.#noteReads(queued, note) : undefined;
+      if (!isEarly) return undefined;
+      return stageOf(earlier, isCall ? this.#predicted(plain) : undefined).then((stage) => {
+        [queued.write, queued.named] = noted(stage);
+        return stage;
+      });
     };
     if (write instanceof Promise) {
       this.#checking.add(queued.number);
@@ -130,6 +148,11 @@ export class Publisher {
     } else {
       queued.checked = show(write);
       for (const view of isCall ? [] : lanes.watchersOf(write)) view.showNow(queued.shown!);
+    }
+    if (isCall && note) {
+      const all = stageOf(earlier, queued.checked);
+      this.#predicting = all;
+      void all.then(() => this.#predicting === all && (this.#predicting = undefined));
     }
     return queued.stored;
   }
@@ -213,7 +236,7 @@ export class Publisher {
     if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
     this.#wants.send({ type: 'stored', removed: sequence });
     const handles = added && this.#announce(writer, added);
-    if (handles && again?.key === null) await this.#afterPrediction(again, ignore);
+    if (handles && again?.key === null) await this.#predicted(again);
     return handles;
   }
 
@@ -269,21 +292,15 @@ export class Publisher {
     return this.#options.maxPending ?? 100_000;
   }
 
-  #noteReads(queued: Queued, note: SeenNote): Promise<void> {
-    return this.#afterPrediction(queued.write!, () => {
-      queued.write = note(queued.write!, queued.sequence, true);
-      queued.named = findNamed(queued.write, this.#mirror.unstored);
-    });
-  }
-
-  /** Resolves after `work`, or without it if the prediction is slow. */
-  async #afterPrediction(call: NewWrite, work: () => void): Promise<void> {
+  /** Resolves when the call's prediction has run, or has had its time. */
+  async #predicted(call: NewWrite): Promise<NoteStage> {
     const timer = new Timer(this.#options.clock);
-    await new Promise<unknown>((resolve) => {
-      timer.set(PREDICTION_MS, resolve as () => void);
-      this.#mirror.lanes.rendered(call).then(work).then(resolve, resolve);
+    const stage = await new Promise<NoteStage>((resolve) => {
+      timer.set(PREDICTION_MS, () => resolve('late'));
+      this.#mirror.lanes.rendered(call).then(() => resolve('predicted'), ignore);
     });
     timer.clear();
+    return stage;
   }
 
   #withAddress(write: NewWrite): NewWrite {

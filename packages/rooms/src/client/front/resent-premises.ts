@@ -9,7 +9,7 @@ import {
   type Premise,
   type RowPremise,
 } from '../../wire/premises.ts';
-import type { Resent, Seen } from '../../wire/seen.ts';
+import type { Unseen, Seen } from '../../wire/seen.ts';
 import type { StoredWrite } from '../storage/format.ts';
 
 /** Beyond so many, the earliest attempts but the first are forgotten. */
@@ -32,7 +32,7 @@ function attemptsAt(write: StoredWrite): readonly number[] {
 }
 
 /** The beginning of the `origin` of the next attempt. */
-export function resentOf(write: StoredWrite): Resent {
+export function resentOf(write: StoredWrite): Unseen {
   const [first, ...later] = attemptsAt(write);
   return [null, [first!, ...later.slice(1 - FORMER_MAX)], [], null, 0];
 }

@@ -136,7 +136,7 @@ export class FrontRoom implements api.Room {
   draft(topic: AnyTopic, key: string, fields: unknown): (() => void) | undefined {
     return this.front.publisher.draft(() => {
       const write = { ...this.#placeIn(topic), ...encodePatch(topic, key, fields) };
-      return noteSeen(this.front, write)?.(write) ?? write;
+      return noteSeen(this.front, write, false)?.(write) ?? write;
     });
   }
 
@@ -264,7 +264,8 @@ export class FrontRoom implements api.Room {
     return this.front.publisher.publish(
       whenKnown(encoded, (content) => ({ ...place, ...ofCall, ...content })),
       isCall,
-      noteSeen(this.front, place),
+      // Each keystroke in a set would be a premise of the next, and no view hides by them.
+      noteSeen(this.front, place, topic.keep === 'latest' && !topic.hasSets),
     );
   }
 

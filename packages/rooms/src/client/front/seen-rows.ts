@@ -2,75 +2,66 @@
  * Notes what the user sees as a write is made. The server needs it if a restore undoes that (server/admission/seen-basis.ts), or
  * if an earlier pending write is not stored (server/admission/premises.ts).
  */
-import { utf8Decode } from '@odradek/protocol/utf8';
-import { storedKeyOf } from '../../queries/tables.ts';
+import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
+import { patternOf } from '../../wire/patterns.ts';
 import { SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
-import type { Seen, SeenRow } from '../../wire/seen.ts';
+import type { Seen, SeenRow, Unseen } from '../../wire/seen.ts';
 import type { NewWrite, StoredWrite } from '../storage/format.ts';
 import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf } from './messages.ts';
 import { originWithPremises } from './premises.ts';
+import { keysBehind, keysIn, reachOf, tablesIn, type Views, type WrittenRow } from './reach.ts';
 import { isUnderView, keptPremises, resentOf } from './resent-premises.ts';
-import type { View } from './view.ts';
 
-/** Adds the `origin`. A call gets a more exact one when its prediction has run. A draft has no `sequence`. */
-export type SeenNote = (write: NewWrite, sequence?: number, isPredicted?: boolean) => NewWrite;
+/**
+ * A write that waits for a prediction is noted again:
+ *
+ * - `left`: for another tab, which stores it if this one ends first.
+ * - `predicted`, or `late` if the prediction takes too long.
+ */
+export type NoteStage = 'left' | 'predicted' | 'late';
+
+/** Adds the `origin`, or returns the same write. A draft has no `sequence`. */
+export type SeenNote = (write: NewWrite, sequence?: number, stage?: NoteStage) => NewWrite;
 
 /** So many earlier writes fit into an `origin` one by one, besides its rows. */
 const EARLIER_MAX = 24;
 
-type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user'>;
+type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user' | 'patterns'>;
 
-/** The keys of the rows to which a row may refer. */
-function keysIn(row: Content | undefined, tables: readonly string[]): string[] {
-  try {
-    const value: unknown = JSON.parse(utf8Decode(row!.value!));
-    // The only argument of a call may be a key.
-    return (typeof value === 'object' ? Object.values(value!) : [value]).flatMap((field) =>
-      typeof field === 'object' ? [] : tables.map((table) => storedKeyOf(table, `${field}`)),
-    );
-  } catch {
-    return [];
-  }
-}
+const viewsOf = ({ mirror }: Context, lane: Lane): Views =>
+  [...mirror.lanes.watchersOf(lane)] as unknown as Views;
 
-const viewsOf = ({ mirror }: Context, lane: Lane): View<unknown, unknown>[] =>
-  [...mirror.lanes.watchersOf(lane)] as View<unknown, unknown>[];
+/** Undefined if the browser has had no welcome yet. */
+const viewedIn = ({ patterns }: Context, { room }: Lane): readonly string[] | undefined =>
+  patterns() === undefined ? undefined : patternOf(room, patterns())[1];
 
-const tablesIn = (views: readonly View<unknown, unknown>[]): string[] => [
-  '',
-  ...views.flatMap(({ topic }) => [...(topic.tables?.keys() ?? [])]),
-];
+const hasView = (room: Context, lane: Lane): boolean | undefined =>
+  viewedIn(room, lane)?.some((name) => splitName(name)[0] === lane.topic);
 
-/** The keys in a write's fields or arguments, those in the shown rows with these keys, and so on. */
-function keysBehind(write: NewWrite, views: readonly View<unknown, unknown>[]): Set<string> {
-  const tables = tablesIn(views);
-  const keys = new Set([...(write.key ? [write.key] : []), ...keysIn(contentOf(write), tables)]);
-  let count = 0;
-  for (const key of keys)
-    for (const { shown } of views) {
-      const row = shown.table.entries.get(key)?.record;
-      if (row && ++count <= SEEN_ROWS_MAX) for (const next of keysIn(row, tables)) keys.add(next);
-    }
-  return keys;
-}
+const ownRowOf = (write: NewWrite): WrittenRow[] =>
+  write.key === null ? [] : [[write.key, contentOf(write)]];
 
-/** Undefined unless the tab has shown rows of the lane under a view. */
-export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
+/**
+ * Undefined unless the lane has a view.
+ *
+ * @param mayHaveView - whether to assume one while the server has not told
+ */
+export function noteSeen(room: Context, lane: Lane, mayHaveView: boolean): SeenNote | undefined {
   const views = viewsOf(room, lane);
   const state =
     room.shownOffsets.viewedIn(lane) ??
     views
       .map(({ seed }) => seed && { ...seed, ...seed.records.at(-1)! })
       .find((it) => it && it.timestampMs >= STAMPED_MIN);
-  if (!state) return undefined;
+  if (!state && !(hasView(room, lane) ?? mayHaveView)) return undefined;
   const shown = views.map((view) => view.shown.table.entries);
   const tables = tablesIn(views);
-  return (write, sequence = Infinity, isPredicted = false) => {
+  return (write, sequence = Infinity, stage) => {
     const keys = new Set<string>();
     const follow = (row: Content | undefined): void => {
       for (const key of keysIn(row, tables)) keys.add(key);
@@ -103,40 +94,56 @@ export function noteSeen(room: Context, lane: Lane): SeenNote | undefined {
         }
       return rows;
     };
-    const layers = isPredicted
-      ? views.flatMap(({ store }) => store.layers.get(sequence) ?? [])
-      : [];
+    const layers =
+      stage === 'predicted' && write.key === null
+        ? views.flatMap(({ store }) => store.layers.get(sequence) ?? [])
+        : [];
     // The number stands for a list of rows.
     const ids = new Set(layers.flatMap(({ read }) => [...read]));
     const read = ids.has(0) ? null : rowsOf(ids as Set<string>);
     const isKnown = layers.some((it) => it.written.size + it.read.size) && count <= SEEN_ROWS_MAX;
-    const written = layers.flatMap((it) => [...it.written]);
-    for (const [key, row] of write.key ? [[write.key, contentOf(write)] as const] : written) {
+    const written = [...ownRowOf(write), ...layers.flatMap((it) => [...it.written])];
+    for (const [key, row] of written) {
       keys.add(key);
       follow(row);
     }
-    const seen: Seen = [
-      state.offset,
-      boundOf(state),
-      rowsOf(keys, follow),
-      isKnown ? read : null,
-      state.boundMs ? 1 : 0,
-    ];
+    const named = rowsOf(keys, follow);
+    const seen: Seen | Unseen = state
+      ? [state.offset, boundOf(state), named, isKnown ? read : null, state.boundMs ? 1 : 0]
+      : [null, [], [], null, (write.origin as string | undefined) ?? 0];
     for (const id of ids) if (id !== 0) keys.add(id);
-    // A call may have no prediction, or one that is late.
+    // The server's run of a call may reach further than its prediction.
     if (write.key === null) for (const key of keysBehind(write, views)) keys.add(key);
-    return { ...write, origin: originWithPremises(room, write, seen, sequence, keys) };
+    const found = reachOf(write, written, keys, views, viewedIn(room, lane));
+    // The first note of a call is only shown, so it need not pay for all rows.
+    const reach = stage || write.key !== null ? found : { keys };
+    const origin = originWithPremises(
+      room,
+      write,
+      seen,
+      sequence,
+      stage === 'left' ? undefined : reach,
+    );
+    return state || origin.endsWith(']]') ? { ...write, origin } : write;
   };
 }
 
 /** The `origin` for a refused write that is made anew. Undefined unless its topic has a view. */
 export function originOfRepeated(room: Context, write: StoredWrite): string | undefined {
   const { mirror, shownOffsets } = room;
-  if (!shownOffsets.viewedIn(write) && !isUnderView(write)) return undefined;
+  if (!shownOffsets.viewedIn(write) && !isUnderView(write) && !hasView(room, write))
+    return undefined;
   // The writes that are still unstored come behind this one.
   const before = mirror.unstored.all.scan({}, 1)[0]?.sequence ?? Infinity;
+  const views = viewsOf(room, write);
   // A call has no prediction yet, so it may depend on any row.
-  const keys = write.key === null ? undefined : keysBehind(write, viewsOf(room, write));
+  const reach = reachOf(
+    write,
+    ownRowOf(write),
+    keysBehind(write, views),
+    views,
+    viewedIn(room, write),
+  );
   const kept = keptPremises(write, () => [
     ...mirror.refused.values(),
     ...mirror.lanes
@@ -144,5 +151,5 @@ export function originOfRepeated(room: Context, write: StoredWrite): string | un
       .scan({ before })
       .filter(({ outcome }) => !outcome),
   ]);
-  return originWithPremises(room, write, resentOf(write), before, keys, kept);
+  return originWithPremises(room, write, resentOf(write), before, reach, kept);
 }

@@ -4,6 +4,7 @@
  */
 import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import { decodeRecords } from '../../wire/records.ts';
+import { plainOriginOf } from '../../wire/seen.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
 import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
@@ -404,7 +405,8 @@ export class Outbox {
 
   async #saveRevision({ lane, removed, lost, left }: Revision): Promise<void> {
     const revived = lost.map((write) => {
-      const { room, topic, key, timestampMs, body, defaults, receipt, origin = receipt[1] } = write;
+      const { room, topic, key, timestampMs, body, defaults, receipt } = write;
+      const origin = plainOriginOf(write.origin) ?? receipt[1];
       return {
         ...{ room, topic, key, timestampMs, body, removed: write.removed, origin },
         ...(defaults && { defaults }),

@@ -115,7 +115,7 @@ export class RoomSession {
       owner: () => this.#owner(),
       guesses: () => this.#rooms.guesses(),
       admit: async ({ user, app, patterns }): Promise<void> => {
-        await this.#admit(user, JSON.stringify(patterns));
+        await this.#admit(user, JSON.stringify(patterns ?? {}));
         await admitApp(context, this.#rooms, this.#storage, app, options.address);
       },
       onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
@@ -289,7 +289,7 @@ export class RoomSession {
     return this.#user?.id ?? this.#options.user;
   }
 
-  async #admit(user: PublicUser, patterns: string | undefined): Promise<void> {
+  async #admit(user: PublicUser, patterns: string): Promise<void> {
     await this.#options.onUser?.(user, true);
     const isKnown = user.id === this.#user?.id && user.name === this.#user.name;
     if (isKnown && patterns === this.#patterns) return;

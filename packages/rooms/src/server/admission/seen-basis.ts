@@ -3,7 +3,8 @@
  * its page names the versions that it had shown (wire/seen.ts). For a row that it does not name, any loss of what it had seen counts.
  */
 import { hashOfText } from '../../records/digest.ts';
-import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, type Seen, type SeenRow } from '../../wire/seen.ts';
+import { SEEN_ROWS_MAX, SEEN_WRITES_MAX, plainOriginOf } from '../../wire/seen.ts';
+import type { Seen, SeenRow } from '../../wire/seen.ts';
 import { undoneWritesKeyOf, type LogRecord } from '../log/log-record.ts';
 import { resentTimeKeyOf } from '../log/row-versions.ts';
 import { isUndoneUpTo, isVersionUndone, type Claimed } from '../log/undone-states.ts';
@@ -87,7 +88,8 @@ export function shownBy(call: WriteAge): Shown {
   const seen = parseSeen(call.origin);
   if (seen !== undefined)
     return { boundMs: seen[1], offset: seen[0], hasView: true, isWatched: seen[4] === 1 };
-  const [, bound, offset] = /^\[(\d{1,15})(?:,(\d{1,15}))?]$/.exec(call.origin) ?? [];
+  const [, bound, offset] =
+    /^\[(\d{1,15})(?:,(\d{1,15}))?]$/.exec(plainOriginOf(call.origin) ?? '') ?? [];
   if (bound === undefined) return {};
   return { boundMs: Number(bound), ...(offset !== undefined && { offset: Number(offset) }) };
 }

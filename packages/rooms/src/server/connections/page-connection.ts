@@ -15,6 +15,7 @@ import {
   type PublicUser,
 } from '../../wire/messages.ts';
 import type { EndOfTurn, Identify, Identity, Origin } from './api.ts';
+import { patternsOf } from './welcome-patterns.ts';
 import { versionsOf } from './welcome-versions.ts';
 import { identityOf } from '../log/lineage.ts';
 import { writerKeyOf } from '../log/log-record.ts';
@@ -61,7 +62,7 @@ export function welcomeEndOf({ app, pageLimits }: Services): string {
     takesCopies: app.hasFiles || undefined,
     topics: [...app.topics.keys()],
     ...versionsOf(app),
-    patterns: app.mutatedTopics?.size ? app.viewed : undefined,
+    patterns: patternsOf(app),
   };
   return `,${JSON.stringify(common).slice(1)}`;
 }

@@ -19,7 +19,7 @@ export function releaseOf(app: App, build: string): string {
     files: app.hasFiles ? topics.map((it) => it.files) : undefined,
     // A pattern, read as the name of a room, matches itself, or else an earlier pattern that takes all its rooms.
     rooms: app.patterns?.map((pattern) => [pattern, app.rulesOf(pattern)]),
-    links: app.links,
+    links: app.links?.map(({ parent, child }) => ({ parent, child })),
     mutations: Array.from(app.mutations?.values() ?? [], (it) => [it.name, it.topic.name, it.run]),
     handlers: app.handlers?.map(({ name, topic }) => [name, topic.name]),
     authenticate: app.authenticate,
