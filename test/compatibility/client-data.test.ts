@@ -203,12 +203,14 @@ it.each([
   },
 );
 
-it.each([
-  ['stored', [], 6],
-  ['refused', ['NotAllowed', 'Superseded'], 5],
-])('a write finds out that its premise is %s', async (fate, errorNames, salary) => {
+it.each(
+  ['premises-1cbdff67', 'unseen-premises-384ebfdb'].flatMap((name) => [
+    [name, 'stored', [], 6] as const,
+    [name, 'refused', ['NotAllowed', 'Superseded'], 5] as const,
+  ]),
+)('a write of %s finds out that its premise is %s', async (name, fate, errorNames, salary) => {
   const { app, staff } = watchingNames(fate);
-  const { data, connect, shop } = await start('premises-1cbdff67', app);
+  const { data, connect, shop } = await start(name, app);
   const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
   const refused: string[] = [];
   front.onRefused(({ errorName }) => refused.push(errorName));

@@ -322,6 +322,19 @@ const FILLERS = {
     return { tables: dumps.at(-1) };
   },
 
+  /** Two updates of a tab that has shown no rows. The second has a time of its own in its `origin`, as a call has. */
+  async 'unseen-premises'(stage) {
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+    const { front, session, dumps, room } = await startClient(stage);
+    await until(() => front.getSnapshot().connection === 'online');
+    await session.close();
+    await room.update(staff, 'ann', { name: 'Anna' });
+    await room.repeat(staff, 'ann', { salary: 6 }, Date.now());
+    await front.close();
+    return { tables: dumps.at(-1) };
+  },
+
   /** A copy of a row whose hidden field has a default. */
   async 'hidden-default'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -368,6 +381,7 @@ async function make(kind, writeProgram) {
     'relied-writes': product.staffOf,
     premises: product.staffOf,
     'resent-attempt': product.staffOf,
+    'unseen-premises': product.staffOf,
     'left-premises': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
