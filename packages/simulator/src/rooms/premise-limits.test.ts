@@ -77,6 +77,16 @@ it('stores a child with an asynchronous schema whose parent is changed right aft
   expect(await refusals()).toEqual([]);
 });
 
+it('refuses a child whose schema waits while the write that hides its parent is refused', async () => {
+  const { run, room, refusals } = await start();
+  const hiding = await run(room.update(tasks, 'a', { isPrivate: true, isBad: true }));
+  const waitingNotes = table(tasks, 'notes', {
+    value: z.object({ of: z.string() }).refine(() => hiding.settled().then(() => true)),
+  });
+  await run(room.publish(waitingNotes, { key: 'n', value: { of: 'a' } }));
+  expect(await refusals()).toEqual(['NotAllowed', 'Superseded']);
+});
+
 /** A tab ends before its transaction, and another one stores a write before it adopts what the first has left. */
 async function adoptLate(otherRoom: string, first: Row, isCall = false) {
   const it = await start();
@@ -115,14 +125,11 @@ it('refuses an adopted write behind a refused one although another tab has taken
 it.each([
   [true, ['NotAllowed', 'Superseded']],
   [false, []],
-])(
-  'judges an adopted call, whose rows no tab has noted, by all writes in front of it: %s',
-  async (isBad, expected) => {
-    const { refusals } = await adoptLate('team/other', { isPrivate: true, isBad }, true);
-    await refusals();
-    expect(await refusals()).toEqual(expected);
-  },
-);
+])('judges an adopted call, although no tab has noted its rows: %s', async (isBad, expected) => {
+  const { refusals } = await adoptLate('team/other', { isPrivate: true, isBad }, true);
+  await refusals();
+  expect(await refusals()).toEqual(expected);
+});
 
 it('keeps an origin within its limit if the writes that it names have failed', async () => {
   const { world, run, page, room, front } = await start();

@@ -388,6 +388,23 @@ describe('with a prediction that is not ready', () => {
     expect(await shownTo('bob')).not.toContain(SECRET);
   });
 
+  it.each([
+    ['a', ['NotAllowed', 'Superseded']],
+    ['hidden', ['NotAllowed']],
+  ])('a call keeps a premise on the row %s that is refused meanwhile', async (key, refusals) => {
+    const { world, run, room, comeBack, refused } = await start();
+    await comeBack();
+    await world.wait(5000);
+    await run(room.update(tasks, key, { isPrivate: true, isBad: true }));
+    const goOn = holdPrediction();
+    expect(refused).toEqual([]);
+    const call = room.mutate(slow, SECRET);
+    await world.wait(100);
+    goOn();
+    await run(call);
+    expect(await comeBack()).toEqual(refusals);
+  });
+
   it.each(SECRETS)('%s is refused once the page has shown the row as hidden', async (_, write) => {
     const { world, run, room, comeBack, shownTo } = await start();
     const goOn = holdPrediction();

@@ -38,6 +38,8 @@ export class OutboxMirror {
   readonly refused = new Map<number, StoredWrite>();
   /** Whether a session has told it the outbox. */
   hasHeard = false;
+  /** Grows whenever a write may have ended without being stored. */
+  failureCount = 0;
   delays: readonly Delay[] = [];
   unverified: Unverified;
   readonly lanes = new Lanes();
@@ -241,6 +243,7 @@ export class OutboxMirror {
 
   #hide(write: StoredWrite): void {
     this.lanes.remove(this.#writes.get(write.sequence)!);
+    this.failureCount++;
     const hidden: StoredWrite = { ...write, isCancelled: true };
     this.#writes.set(write.sequence, hidden);
     this.withdrawn.add(hidden);
@@ -252,6 +255,8 @@ export class OutboxMirror {
     for (const all of [this.#writes, this.#pending, this.#ahead, this.refused])
       all.delete(sequence);
     if (write.outcome === undefined) this.#pendingBytes -= write.body!.length;
+    if (!write.outcome && outcome && (outcome as WriteOutcome).state !== 'sent')
+      this.failureCount++;
     this.lanes.remove(write);
     if (write.isCancelled) this.withdrawn.remove(write);
     const fate = this.#fates.get(sequence);

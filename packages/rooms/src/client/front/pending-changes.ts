@@ -130,7 +130,10 @@ export class PendingChanges {
       key === write.key &&
       (!write.removed || (ownNames ??= [AUTHOR_FIELD, ...namesInUpdate(write)]).includes(name!));
     const rows = this.#rowsIn(reach, state);
-    if (rows === undefined) return { pending: undefined, withdrawn: this.withdrawnBefore(before) };
+    if (rows === undefined) {
+      const earliest = this.#withdrawn.scan({ before }, WITHDRAWN_MAX);
+      return { pending: undefined, withdrawn: earliest.map(({ sequence }) => [sequence]) };
+    }
     for (const row of rows)
       for (const field of row.values()) {
         if (overwrites(field)) continue;
@@ -146,15 +149,10 @@ export class PendingChanges {
     };
   }
 
-  /** The earliest withdrawn writes, each of which may have changed anything. */
-  withdrawnBefore(before: number): Withdrawn[] {
-    return this.#withdrawn.scan({ before }, WITHDRAWN_MAX).map(({ sequence }) => [sequence]);
-  }
-
-  /** Stands for all pending writes in front of that sequence number, unless the tab knows no change of any. */
+  /** Stands for all pending writes in front of that sequence number. */
   rangeBefore(before: number): RangePremise[] {
     const [first] = this.#open.scan({ before }, 1);
-    if (first === undefined || this.#tables.size === 0) return [];
+    if (first === undefined) return [];
     return [[-first, this.#open.size - this.#open.scan({ after: before - 1 }).length]];
   }
 

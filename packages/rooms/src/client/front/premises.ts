@@ -60,18 +60,21 @@ function rangeIn({ writes }: LaneState, before: number): Premise[] {
   return count > 0 ? [[-first, count]] : [];
 }
 
-/**
- * @param before - as for `PendingChanges.premisesOf`
- * @param reach - undefined makes all earlier writes count, at a constant cost
- * @param kept - further premises (resent-premises.ts)
- */
+interface Options {
+  /** Further premises, such as those of an earlier attempt (resent-premises.ts). */
+  readonly kept?: readonly Premise[];
+  /** The origin will probably be replaced. So no later write can begin its range there, and finding one for each write would be quadratic. */
+  readonly isProvisional?: boolean;
+}
+
+/** `before` is that of `PendingChanges.premisesOf`. */
 export function originWithPremises(
   { mirror, user }: Pick<RoomContext, 'mirror' | 'user'>,
   write: NewWrite,
   seen: Seen | Unseen,
   before: number,
-  reach: Reach | undefined,
-  kept: readonly Premise[] = [],
+  reach: Reach,
+  { kept = [], isProvisional }: Options,
 ): string {
   const state: LaneState = {
     writes: mirror.lanes.snapshot(write),
@@ -83,23 +86,21 @@ export function originWithPremises(
   changes.catchUp(state);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
     JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
-  if (reach === undefined) {
-    const range = changes.rangeBefore(before);
-    const cancelled = changes.withdrawnBefore(before);
-    return range.length + cancelled.length > 0 ? originOf(range, cancelled) : JSON.stringify(seen);
-  }
   const { pending, withdrawn } = changes.premisesOf(write, before, reach, state);
   if (pending?.length === 0 && withdrawn.length + kept.length === 0) return JSON.stringify(seen);
   const exact = pending && originOf(pending, withdrawn);
   if (exact && exact.length <= LENGTH_MAX) return exact;
   const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
   const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
-  for (const count of pending ? LATEST_COUNTS : [])
+  for (const count of pending && !isProvisional ? LATEST_COUNTS : [])
     for (const cancelled of [withdrawn, earliest]) {
       const origin = originOf(latestOf(pending!, count), cancelled);
       if (origin.length <= LENGTH_MAX) return origin;
     }
-  const origin = originOf(rangeIn(state, before), earliest);
+  const origin = originOf(
+    isProvisional ? changes.rangeBefore(before) : rangeIn(state, before),
+    earliest,
+  );
   if (kept.length === 0 || origin.length <= LENGTH_MAX) return origin;
   return JSON.stringify([...seen, null, [UNCHECKABLE], []]);
 }

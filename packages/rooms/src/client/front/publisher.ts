@@ -128,17 +128,21 @@ export class Publisher {
         return [it, it === plain ? undefined : findNamed(it, unstored)];
       };
       const first = noted();
+      const { failureCount } = this.#mirror;
+      const unpredicted = isCall && note ? noted('unpredicted') : first;
       [queued.write, queued.named] = first;
       this.#checking.delete(queued.number);
       queued.release = this.#options.keepUnstored?.({
         front: this.#id!,
-        writes: [[queued.number, withNames(...(isEarly ? noted('left') : first))]],
+        writes: [[queued.number, withNames(...unpredicted)]],
         checking: this.#checking.values().next().value,
       });
       unstored.show(queued);
       if (!isEarly) return undefined;
       return stageOf(earlier, isCall ? this.#predicted(plain) : undefined).then((stage) => {
-        [queued.write, queued.named] = noted(stage);
+        // A write that has failed meanwhile is no longer pending, but may be a premise.
+        const hasFailure = this.#mirror.failureCount > failureCount;
+        [queued.write, queued.named] = hasFailure ? unpredicted : noted(stage);
         return stage;
       });
     };
@@ -409,6 +413,7 @@ export class Publisher {
   #fail(writes: readonly Queued[], error: unknown): void {
     const { unstored, lanes } = this.#mirror;
     unstored.remove(writes);
+    if (writes.some(({ write }) => write)) this.#mirror.failureCount++;
     for (const it of writes) it.hasFailed = true;
     for (const { number, write, release, reject } of writes) {
       this.#checking.delete(number);

@@ -6,6 +6,7 @@ import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
 import { patternOf } from '../../wire/patterns.ts';
+import { UNCHECKABLE, type Premise } from '../../wire/premises.ts';
 import { SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import type { Seen, SeenRow, Unseen } from '../../wire/seen.ts';
 import type { NewWrite, StoredWrite } from '../storage/format.ts';
@@ -18,12 +19,12 @@ import { keysBehind, keysIn, reachOf, tablesIn, type Views, type WrittenRow } fr
 import { isUnderView, keptPremises, resentOf } from './resent-premises.ts';
 
 /**
- * A write that waits for a prediction is noted again:
+ * The first note of a call serves only to show it. These follow:
  *
- * - `left`: for another tab, which stores it if this one ends first.
+ * - `unpredicted`, at once. It holds if the tab ends before the call is stored, or if an earlier write fails before the next note.
  * - `predicted`, or `late` if the prediction takes too long.
  */
-export type NoteStage = 'left' | 'predicted' | 'late';
+export type NoteStage = 'unpredicted' | 'predicted' | 'late';
 
 /** Adds the `origin`, or returns the same write. A draft has no `sequence`. */
 export type SeenNote = (write: NewWrite, sequence?: number, stage?: NoteStage) => NewWrite;
@@ -61,7 +62,11 @@ export function noteSeen(room: Context, lane: Lane, mayHaveView: boolean): SeenN
   if (!state && !(hasView(room, lane) ?? mayHaveView)) return undefined;
   const shown = views.map((view) => view.shown.table.entries);
   const tables = tablesIn(views);
+  const { failureCount } = room.mirror;
+  let kept: Premise[] | undefined;
   return (write, sequence = Infinity, stage) => {
+    // A premise may have failed while a schema was checking the write.
+    kept ??= room.mirror.failureCount > failureCount ? [UNCHECKABLE] : [];
     const keys = new Set<string>();
     const follow = (row: Content | undefined): void => {
       for (const key of keysIn(row, tables)) keys.add(key);
@@ -115,15 +120,9 @@ export function noteSeen(room: Context, lane: Lane, mayHaveView: boolean): SeenN
     // The server's run of a call may reach further than its prediction.
     if (write.key === null) for (const key of keysBehind(write, views)) keys.add(key);
     const found = reachOf(write, written, keys, views, viewedIn(room, lane));
-    // The first note of a call is only shown, so it need not pay for all rows.
     const reach = stage || write.key !== null ? found : { keys };
-    const origin = originWithPremises(
-      room,
-      write,
-      seen,
-      sequence,
-      stage === 'left' ? undefined : reach,
-    );
+    const isProvisional = stage === 'unpredicted';
+    const origin = originWithPremises(room, write, seen, sequence, reach, { kept, isProvisional });
     return state || origin.endsWith(']]') ? { ...write, origin } : write;
   };
 }
@@ -151,5 +150,5 @@ export function originOfRepeated(room: Context, write: StoredWrite): string | un
       .scan({ before })
       .filter(({ outcome }) => !outcome),
   ]);
-  return originWithPremises(room, write, resentOf(write), before, reach, kept);
+  return originWithPremises(room, write, resentOf(write), before, reach, { kept });
 }
