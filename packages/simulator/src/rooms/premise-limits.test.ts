@@ -80,8 +80,9 @@ it('stores a child with an asynchronous schema whose parent is changed right aft
 it('refuses a child whose schema waits while the write that hides its parent is refused', async () => {
   const { run, room, refusals } = await start();
   const hiding = await run(room.update(tasks, 'a', { isPrivate: true, isBad: true }));
+  const isSettled = hiding.settled().then(() => true);
   const waitingNotes = table(tasks, 'notes', {
-    value: z.object({ of: z.string() }).refine(() => hiding.settled().then(() => true)),
+    value: z.object({ of: z.string() }).refine(() => isSettled),
   });
   await run(room.publish(waitingNotes, { key: 'n', value: { of: 'a' } }));
   expect(await refusals()).toEqual(['NotAllowed', 'Superseded']);
