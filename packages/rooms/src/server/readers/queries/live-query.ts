@@ -21,6 +21,7 @@ import { ChangePrice } from './change-price.ts';
 import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
+import { KeptFields, type KeepingQuery } from './kept-fields.ts';
 import { positionOf } from './made-records.ts';
 import { askAgainSoon, mayKeepErasedRows, mayLackNewerRow } from './newer-rows.ts';
 import { PageCopy, type CopyOwner } from './page-copy.ts';
@@ -46,7 +47,7 @@ interface Start extends QueryWishes {
 
 export class LiveQuery
   extends RoomRead
-  implements RangeListener, CopyOwner, ChildQuery, ViewerOwner, ToolsOwner
+  implements RangeListener, CopyOwner, ChildQuery, ViewerOwner, ToolsOwner, KeepingQuery
 {
   readonly kind: Member['kind'];
   readonly isPlain: boolean;
@@ -98,6 +99,9 @@ export class LiveQuery
     this.#tools = new AnswerTools(shared, this.#viewer, this);
     this.#changePrice = selection && ChangePrice.of(parts, selection);
     this.#holdings.charge(query.bytes);
+    if (isViewed && this.#mayKeepErasedRows)
+      sender.keptFields = KeptFields.of(parts, selection!.table);
+    sender.keptFields?.add(this, this.#copy.exists);
     if (start.offer) sender.takeOffer(start.offer);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
@@ -157,6 +161,7 @@ export class LiveQuery
     this.#setAnswer(NO_ANSWER);
     this.#holdings.release();
     this.#sender.dropOffer();
+    this.#sender.keptFields?.queries.delete(this);
     super.end();
   }
 
@@ -236,6 +241,12 @@ export class LiveQuery
     if (this.#mayKeepErasedRows) return this.#emptyPage();
     this.#answer.pastRows?.onErasure(mark);
     this.move();
+  }
+
+  onFieldsKept(): void {
+    if (this.#state.phase === 'ended') return;
+    this.#tellToStartEmpty('fields have been hidden');
+    this.endDuringDelivery();
   }
 
   onNewerRow(table: string): void {
@@ -417,10 +428,14 @@ export class LiveQuery
     return !!selection?.limit && !isWatch && mayKeepErasedRows(this.parts, this.#sender.wishes);
   }
 
-  /** The page has to ask again. Rows that came right behind the reset would reach its tabs before these have shown the empty copy. */
   #emptyPage(): void {
+    this.#tellToStartEmpty('rows have been erased');
+    this.end();
+  }
+
+  /** The page has to ask again. Rows that came right behind the reset would reach its tabs before these have shown the empty copy. */
+  #tellToStartEmpty(reason: string): void {
     const { id, membership } = this.parts;
-    const reason = 'rows have been erased';
     this.#sender.takeBack();
     membership.page.output.send({
       type: 'failed',
@@ -429,7 +444,6 @@ export class LiveQuery
       reason,
       isMoved: true,
     });
-    this.end();
   }
 
   /** The user cannot pay for the test of a change. The answer stops listening, and is read again at the pace of a scan. */

@@ -13,6 +13,7 @@ import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, PastState } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
 import { mayLackTombstones } from './expired-tombstones.ts';
+import type { KeptFields } from './kept-fields.ts';
 import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import { OfferedRows } from './offered-rows.ts';
@@ -59,6 +60,8 @@ export class QuerySender implements Outlet {
   readonly shownKeys: ShownKeys | undefined;
   /** Set for a whole table in a page that does not know views. */
   readonly timeShift: TimeShift | undefined;
+  /** Set for a page of 0.3.0 or earlier under a view. */
+  keptFields: KeptFields | undefined;
   /** As in the page's `follow`. */
   awayMs: number | undefined;
   /** What the next moment has to end. */
@@ -95,6 +98,7 @@ export class QuerySender implements Outlet {
   #offered: OfferedRows | undefined;
   #phase: Phase;
   #wasCompared = false;
+  #hasToldLive: boolean;
   /** A loop hears only once that it passes over rows. */
   #hasToldOfNewer = false;
   /** Since when the others wait for it. */
@@ -132,6 +136,7 @@ export class QuerySender implements Outlet {
     this.#id = id;
     this.#membership = membership;
     this.#phase = saved ? 'live' : 'loading';
+    this.#hasToldLive = saved !== undefined;
   }
 
   get maySend(): boolean {
@@ -275,7 +280,8 @@ export class QuerySender implements Outlet {
   }
 
   send(records: readonly LogRecord[], mayBeReplaced = false): void {
-    if (records.length === 0) return;
+    if (records.length === 0 || this.keptFields?.admits(records, this.#hasToldLive) === false)
+      return;
     const { output } = this.#membership.page;
     this.news = 'rows';
     if (records[0]!.key !== SUMMARY_KEY) this.rowsSent += records.length;
@@ -396,6 +402,7 @@ export class QuerySender implements Outlet {
     more: Pick<MessageOf<FromServer, 'live'>, 'hasGaps' | 'isUnchecked' | 'erasedAt'>,
   ): void {
     this.dropOffer();
+    this.#hasToldLive = true;
     this.#hasToldOfNewer = this.lacksNewerRows === true;
     this.#tell({
       ...{ type: 'live', id: this.#id, digest, ownSequence },
