@@ -90,7 +90,7 @@ export async function startTrip({ hasView = false } = {}) {
       const timeline = watched(room.timeline(chat));
       await world.until(() => front.getSnapshot().connection === 'online');
       return {
-        ...{ page, room, refusals },
+        ...{ page, front, room, refusals },
         messages: () => timeline().messages,
         async comeBack(): Promise<void> {
           page.setOffline(false);

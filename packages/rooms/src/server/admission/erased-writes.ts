@@ -1,5 +1,5 @@
 /** Finds the lost writes that an erasure would have taken if the restore had not lost them (log/lost-versions.ts). */
-import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
+import { joinName, tableOfKey } from '../../queries/tables.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { deletedMs } from '../log/history.ts';
 import type { LogRecord, WriteName } from '../log/log-record.ts';
@@ -9,7 +9,9 @@ import {
   formerAuthorsOf,
   isEventErased,
   noteFormerAuthors,
+  noteUnknownAuthors,
 } from '../log/lost-versions.ts';
+import { RECENT_RESTORE_MS, restoredMsOf } from '../log/restore-time.ts';
 import { authorTagOf } from '../log/secret-hashes.ts';
 import type { Changer } from './event-lookup.ts';
 import type { Prover } from './proofs.ts';
@@ -61,12 +63,27 @@ const isReallyLost = async (
 ): Promise<boolean> =>
   (await partition.ask(({ writes }) => writes.find(room, writer.key, sequence))) === undefined;
 
-/** The operator needs the name of each row, so this warning is never left out. */
-export function warnOfDoubtfulRow({ services }: Prover, { topic, room, key }: SentWrite): void {
-  services.logger.warn(
-    'a page has sent a lost row again that is older than an erasure, and its earlier versions are not back: check whether it has erased data',
-    { topic: joinName(topic, tableOfKey(key)), room, key: keyInTable(key!) },
-  );
+/**
+ * For a lost row that is about to be stored. If it does not tell which version it has replaced, a later erasure has to name it.
+ * Any page can send such a write, so it counts only after a restore that the broker has noted.
+ */
+export async function noteIfUnlinked(
+  sender: Prover & Changer,
+  partition: FollowedPartition,
+  write: SentWrite,
+): Promise<void> {
+  if (replacedBy(sender, write) !== undefined) return;
+  const { logs, clock } = sender.services;
+  const acceptedMs = write.acceptedMs!;
+  const restoredMs = await restoredMsOf(partition);
+  if (restoredMs < acceptedMs || clock.wallTimeMs() - restoredMs > RECENT_RESTORE_MS) return;
+  const tag = authorTagOf(logs, sender.author);
+  await noteUnknownAuthors(logs, write.topic, {
+    room: write.room,
+    key: write.key!,
+    acceptedMs,
+    tag,
+  });
 }
 
 /** For a lost edit whose event is not back. `event` is the write that has made the event. */

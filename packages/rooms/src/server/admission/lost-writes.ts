@@ -24,7 +24,7 @@ import {
 } from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
-import { fateOfRow, isOfErasedEvent, warnOfDoubtfulRow } from './erased-writes.ts';
+import { fateOfRow, isOfErasedEvent, noteIfUnlinked } from './erased-writes.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import { provenTarget, type Prover } from './proofs.ts';
@@ -198,7 +198,13 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   if (last && last.acceptedMs > acceptedMs) return superseded('the row has changed');
   if (fate === 'erased') return superseded('an earlier author of the row was erased');
   const verdict = await it.authorize();
-  if (fate === 'doubtful' && 'headers' in verdict) warnOfDoubtfulRow(it.sender, it.write);
+  if ('headers' in verdict && fate === 'doubtful') {
+    // The missing version may yet return, and tell who has written the row.
+    if (it.write.provenance !== undefined) waitForLostWrite(it.sender, it.partition, it.write);
+    return superseded('a user who may have written the row before was erased');
+  }
+  if ('headers' in verdict && it.write.value !== null)
+    await noteIfUnlinked(it.sender, it.partition, it.write);
   if (verdict === KEY_OUTDATED) return verdict;
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.

@@ -45,7 +45,7 @@ const OPTIONS: OptionTable<EraseOptions> = {
   dryRun: 'any',
   '*': 'refused',
 };
-const NAMED_EVENTS_MAX = 20;
+const NAMED_MAX = 20;
 const DOUBTS = {
   sets: 'is part of a shared document',
   shared: 'was also written by others',
@@ -165,7 +165,7 @@ async function eraseAuthor(
   const doubts = compacted.length > 0 && { compacted };
   if (options.dryRun) {
     const rows = plans.flatMap((plan) => plan.rows.map(({ row, action }) => ({ ...row, action })));
-    return { isErased: false, records, remaining: [], rows, ...doubts };
+    return { isErased: false, records, remaining: unlinkedRows(plans), rows, ...doubts };
   }
   rejectUnclear(plans);
   const hasFunctions = [...policies.values()].some((policy) => typeof policy === 'function');
@@ -179,7 +179,7 @@ async function eraseAuthor(
   const inDatabases = (await databases?.erase()) ?? [];
   return begin(erasure, async () => {
     const { copies, ...left } = await eraseEverywhere(parts, erasure, chosen, plans, policies);
-    const remaining = [...left.remaining, ...inDatabases];
+    const remaining = [...left.remaining, ...unlinkedRows(plans), ...inDatabases];
     return {
       isErased: remaining.length === 0,
       records,
@@ -261,9 +261,19 @@ async function eraseEverywhere(
 function shownEdits(topic: string, plans: readonly Plan[]): Remaining[] {
   const events = plans.flatMap((plan) => (plan.topic === topic && plan.edited) || []);
   if (events.length === 0) return [];
-  const names = events.slice(0, NAMED_EVENTS_MAX).map((it) => `offset ${it.offset} in ${it.room}`);
+  const names = events.slice(0, NAMED_MAX).map((it) => `offset ${it.offset} in ${it.room}`);
   const until = `you erase the events of others that the user has edited last: ${names.join(', ')}`;
   return [{ topic, records: events.length, until }];
+}
+
+function unlinkedRows(plans: readonly Plan[]): Remaining[] {
+  const all = plans.flatMap((plan) => plan.unlinked ?? []);
+  return [...new Set(all.map((it) => it.topic))].map((topic) => {
+    const rows = all.filter((it) => it.topic === topic);
+    const names = rows.slice(0, NAMED_MAX).map((it) => `${JSON.stringify(it.key)} in ${it.room}`);
+    const until = `you delete the rows whose earlier authors a restore has lost, and erase again: ${names.join(', ')}`;
+    return { topic, records: rows.length, until };
+  });
 }
 
 function erasedRowsOf(plans: readonly Plan[], topic: string): ErasedRows {

@@ -9,7 +9,7 @@ import { RowPlan, type Policies } from './row-plan.ts';
 import { eraseSingle } from './single-records.ts';
 import { inSteps, visitAt } from './steps.ts';
 import { mayHaveLostVersions, surveyOf, type Survey } from './survey.ts';
-import { warnOfUnlinkedRows } from './unlinked-rows.ts';
+import { unlinkedRowsOf, type UnlinkedRow } from './unlinked-rows.ts';
 
 const SMALL_WRITES_PER_STEP = 500;
 
@@ -22,6 +22,7 @@ export interface Findings extends Pick<Survey, 'records' | 'lastOffset' | 'hasRe
   readonly edited?: Survey['edited'];
   readonly hasSingles?: boolean;
   readonly replaced?: ReplacedRows;
+  readonly unlinked?: readonly UnlinkedRow[];
   readonly mayHaveLostVersions?: boolean;
 }
 
@@ -44,14 +45,13 @@ export async function erasePartition(
 ): Promise<ErasedPartition | undefined> {
   const log = services.logs.logAt(request);
   const { survey, rows } = await log.partition.despiteDamage(() => planOf(services, log, request));
-  const replaced = await log.partition.despiteDamage(() =>
-    replacedRowsOf(services, log.partition, request.author, survey.end),
-  );
+  const { replaced, present: unlinked } = await log.partition.despiteDamage(async () => {
+    const ofDatabase = await replacedRowsOf(services, log.partition, request.author, survey.end);
+    return unlinkedRowsOf(services, survey, request.policies, ofDatabase);
+  });
   const keys = new Map(Array.from(survey.rooms, ([room, found]) => [room, found.keys]));
   for (const [room, purged] of replaced.rooms)
     keys.set(room, new Set([...(keys.get(room) ?? []), ...purged.keys()]));
-  // A partition in which nothing was found gets no approval.
-  await warnOfUnlinkedRows(services, survey, request.policies);
   const isApproved = await request.approve({
     records: survey.records + replaced.records,
     lastOffset: survey.lastOffset,
@@ -62,6 +62,7 @@ export async function erasePartition(
     rows: rows.map(({ row, action }) => ({ row, action })),
     keys,
     replaced,
+    unlinked,
     mayHaveLostVersions: await mayHaveLostVersions(log.partition),
   });
   if (!isApproved) return undefined;

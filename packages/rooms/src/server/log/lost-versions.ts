@@ -11,14 +11,17 @@ import type { RoomLogs } from './room-logs.ts';
 import { rowsIn } from './room-rows.ts';
 import { authorTagOf } from './secret-hashes.ts';
 
-/** By `TOPIC|TAG`, the topics and tables whose rows an author's last erasure has kept. `TOPIC|` has the time of anybody's. */
+/** By `TOPIC|TAG`, the topics and tables whose rows an author's last erasure has kept. `TOPIC|` has those that all erasures have kept. */
 const ROW_ERASURES = '\u0000row erasures';
-/** By digest, the events that `erase` has not found. */
+/** By the digest of a position or of a write, the events that must not return. */
 const EVENT_ERASURES = '\u0000event erasures';
 /** By the digest of a resent version, the tags of the authors of the lost versions on which it was written. */
 const FORMER_AUTHORS = '\u0000former authors';
 /** The same versions, for one of these authors. */
 const heirsRoomOf = (topic: string, tag: string): string => `\u0000heirs/${topic}/${tag}`;
+
+/** In place of a tag, for the versions that do not tell which one they have replaced. */
+const UNKNOWN = 'unknown';
 
 /** A version of a row. It has the same name before and after a restore. */
 export interface VersionName {
@@ -47,7 +50,10 @@ export async function noteRowErasure(
     logs.changeState(ROW_ERASURES, `${topic}|${authorTagOf(logs, author)}`, () =>
       JSON.stringify(kept),
     ),
-    logs.changeState(ROW_ERASURES, `${topic}|`, () => '[]'),
+    logs.changeState(ROW_ERASURES, `${topic}|`, (stored) => {
+      const before = stored === undefined ? kept : (JSON.parse(stored) as string[]);
+      return JSON.stringify(kept.filter((table) => before.includes(table)));
+    }),
   ]);
 }
 
@@ -112,6 +118,16 @@ export async function noteFormerAuthors(
     ),
   ]);
 }
+
+/** No server has signed such a version, so a row gets only one of these notes. */
+export const noteUnknownAuthors = (
+  logs: RoomLogs,
+  topic: string,
+  version: VersionName,
+): Promise<void> =>
+  logs.changeState(heirsRoomOf(topic, UNKNOWN), digestOf(version.room, version.key), () =>
+    JSON.stringify(version),
+  );
 
 /** The version that it had replaced has returned while its write waited, so the log links it to its former authors again. */
 export async function forgetHeir(
