@@ -8,6 +8,8 @@ import { WirePage } from '../testing/wire-page.ts';
 import { WALL_ORIGIN_MS } from '../time/virtual-clock.ts';
 import { startClient } from '../workload/client-host.ts';
 
+const UNCLEAR = { errorName: 'EventUnclear', message: expect.stringContaining('`author`') };
+
 async function startWithQuestion() {
   const trip = await startTrip();
   const ann = await trip.open('ann');
@@ -246,26 +248,31 @@ describe('a write that claims the former position of an event of another user', 
   );
 
   it('does not make its own erasure name that position', async () => {
-    const { world, server, restore, claim, events, logged } = await startWithClaim();
+    const { world, server, ann, restore, claim, events, authors } = await startWithClaim();
     await restore();
     await claim();
     const [ofEve] = await events();
-    const result = await world.result(server().room(TRIP).erase(chat, ofEve!));
-    expect([result.isFound, result.first]).toEqual([true, undefined]);
-    expect(logged()).not.toContain('name its first offset and time');
-    expect(logged()).toContain('with this unsigned position');
+    const { first } = await world.result(server().room(TRIP).erase(chat, ofEve!));
+    expect(first).toMatchObject({ offset: ofEve!.offset, timestampMs: ofEve!.timestampMs });
+    await restore();
+    await world.result(server().room(TRIP).erase(chat, first!));
+    await ann.comeBack();
+    await world.result(server().room(TRIP).erase(chat, first!));
+    expect(await authors()).toEqual(['ann']);
   });
 
-  it('is changed by server code that names no author only with a warning', async () => {
-    const { world, server, restore, claim, events, logged } = await startWithClaim();
+  it('is not changed by server code that names no author', async () => {
+    const { world, server, ann, restore, claim, events } = await startWithClaim();
     const { offset, timestampMs } = (await events())[0]!;
     const edit = () => server().room(TRIP).edit(chat, { offset, timestampMs }, 'edited');
-    await world.result(edit());
-    expect(logged()).not.toContain('pass its `author`');
     await restore();
     await claim();
-    await world.result(edit());
-    expect(logged()).toContain('pass its `author`');
+    await expect(world.result(edit())).rejects.toMatchObject(UNCLEAR);
+    const removal = server().room(TRIP).remove(chat, { offset, timestampMs });
+    await expect(world.result(removal)).rejects.toMatchObject(UNCLEAR);
+    await ann.comeBack();
+    expect(await world.result(edit())).toBe(true);
+    expect((await events()).map((it) => it.value)).toEqual(['of eve', 'edited']);
   });
 
   it.each([true, false])(
@@ -307,6 +314,91 @@ describe('a write that claims the former position of an event of another user', 
       ['eve', 'of eve'],
       ['ann', 'Who flies?'],
     ]);
+  });
+});
+
+describe('an event from before servers have signed ids', () => {
+  const position = { offset: 7, timestampMs: WALL_ORIGIN_MS - 1000 };
+
+  async function startUnsigned() {
+    const trip = await startTrip();
+    const { world, server, events } = trip;
+    return {
+      ...trip,
+      room: () => server().room(TRIP),
+      values: async () => (await events()).map((it) => it.value),
+      async resend(user: string) {
+        const page = await WirePage.open(world, user, { writer: 'w' });
+        const lost = { acceptedMs: position.timestampMs, origin: position.offset };
+        return page.answer(page.write(TRIP, 'chat', `of ${user}`, { ...lost, isRepeated: true }));
+      },
+    };
+  }
+
+  it.each(['before', 'after'])(
+    'is gone if it returns %s its erasure is repeated after a second restore',
+    async (order) => {
+      const { world, room, resend, restore, events, countInFiles } = await startUnsigned();
+      await resend('ann');
+      const { first } = await world.result(room().erase(chat, (await events())[0]!));
+      await restore();
+      if (order === 'before') await resend('ann');
+      const result = await world.result(room().erase(chat, JSON.parse(JSON.stringify(first))));
+      if (order === 'before') expect(result).toMatchObject({ isFound: true, isErased: true });
+      else expect(await resend('ann')).toMatchObject({ errorName: 'Superseded' });
+      expect([await events(), await countInFiles('of ann')]).toEqual([[], 0]);
+    },
+  );
+
+  it.each(['before', 'after'])(
+    'loses an edit that returns %s its erasure is repeated',
+    async (order) => {
+      const { world, room, open, accepted, resend, restore, leave, events, countInFiles } =
+        await startUnsigned();
+      await resend('ann');
+      const bob = await open('bob');
+      await world.until(() => bob.messages().length > 0);
+      await accepted(bob.room.edit(chat, bob.messages()[0]!, 'PRIVATE'));
+      leave();
+      const { first } = await world.result(room().erase(chat, position));
+      await restore();
+      if (order === 'before') await bob.comeBack();
+      await world.result(room().erase(chat, first!));
+      if (order === 'after') await bob.comeBack();
+      await resend('ann');
+      expect([await events(), await countInFiles('PRIVATE')]).toEqual([[], 0]);
+    },
+  );
+
+  it('is changed by its former position, while nobody else claims that', async () => {
+    const { world, room, resend, values } = await startUnsigned();
+    await resend('ann');
+    expect(await world.result(room().edit(chat, position, 'edited'))).toBe(true);
+    expect(await values()).toEqual(['edited']);
+  });
+
+  it('does not return after a removal that has met a false claim', async () => {
+    const { world, room, resend, values } = await startUnsigned();
+    await resend('eve');
+    expect(await world.result(room().remove(chat, position))).toBe(true);
+    expect(await resend('ann')).toMatchObject({ errorName: 'Superseded' });
+    expect(await values()).toEqual([]);
+  });
+
+  it('is not guessed if two events claim its position', async () => {
+    const { world, room, resend, values, events } = await startUnsigned();
+    await resend('eve');
+    await resend('ann');
+    for (const named of [position, { ...position, author: 'ann' }])
+      for (const call of [
+        (): Promise<unknown> => room().edit(chat, named, 'edited'),
+        () => room().remove(chat, named),
+        () => room().erase(chat, named),
+      ])
+        await expect(world.result(call())).rejects.toMatchObject({ errorName: 'EventUnclear' });
+    expect(await values()).toEqual(['of eve', 'of ann']);
+    expect(await world.result(room().remove(chat, (await events())[1]!))).toBe(true);
+    expect(await values()).toEqual(['of eve']);
   });
 });
 

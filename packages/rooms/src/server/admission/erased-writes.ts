@@ -95,6 +95,7 @@ export async function isOfErasedEvent(
   const author = event.writer.slice(0, event.writer.lastIndexOf('|'));
   if (edit.acceptedMs! <= ((await deletedMs(logs, edit, author)) ?? -1)) return true;
   const { position, first } = edit.target!;
-  if (first && (await isEventErased(logs, edit.topic, edit.room, first))) return true;
-  return isEventErased(logs, edit.topic, edit.room, position);
+  for (const name of [event, position, first])
+    if (name && (await isEventErased(logs, edit.topic, edit.room, name))) return true;
+  return false;
 }

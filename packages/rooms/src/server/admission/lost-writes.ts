@@ -139,12 +139,11 @@ async function decideLost(it: Resent, acceptedMs: number): Promise<Verdict> {
   const notes = [textHeader(RESTORED_HEADER, String(acceptedMs))];
   if (write.target !== undefined) return noted(await decideChange(it, acceptedMs), notes);
   if (partition.hasRows) return noted(await decideRow(it, acceptedMs), notes);
-  if (typeof origin === 'number') {
-    const first = { offset: origin, timestampMs: acceptedMs };
-    if (await isEventErased(sender.services.logs, write.topic, write.room, first))
+  const first = typeof origin === 'number' && { offset: origin, timestampMs: acceptedMs };
+  for (const name of [first, { writer: sender.writer.key, sequence: write.sequence }])
+    if (name && (await isEventErased(sender.services.logs, write.topic, write.room, name)))
       return superseded('the event was erased');
-    notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
-  }
+  if (first) notes.push(textHeader(FIRST_OFFSET_HEADER, String(origin)));
   const proven = provenEventOf(sender, write);
   // The write is a `resend()` of an event that this backup has.
   if (proven !== undefined && (await hasFormerWrite(it, proven))) return NO_RECORD;

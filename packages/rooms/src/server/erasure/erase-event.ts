@@ -1,13 +1,14 @@
 /** Erases one event with its edits. Readers hear only of its removal. Each step can be repeated. */
 import type { Position } from '../../records/room-record.ts';
 import { findEvent, mayOnlyClaim, type EventName } from '../admission/event-lookup.ts';
+import { rejectRivalClaims } from '../admission/unsigned-claims.ts';
 import { changeMark, eventNamesIn } from '../log/change-marks.ts';
 import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { topicOfFailure } from '../log/handler-rows.ts';
 import { deletedMs } from '../log/history.ts';
 import { claimOfEvent, firstPositionKeyOf, hasSignedPosition } from '../log/log-record.ts';
-import type { LogRecord } from '../log/log-record.ts';
+import type { LogRecord, WriteName } from '../log/log-record.ts';
 import { noteEventErasure } from '../log/lost-versions.ts';
 import { recordOrTrace } from '../log/record-or-trace.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
@@ -24,13 +25,18 @@ export interface Erased {
   readonly isFound: boolean;
   readonly isErased: boolean;
   /** As in the result of `ServerRoom.erase`. */
-  readonly first?: Position;
+  readonly first?: Position & { readonly write?: string };
+}
+
+export interface EventToErase extends EventName {
+  /** As in `first`. It takes the place of the position. */
+  readonly write?: string | undefined;
 }
 
 const WAS_RESENT =
   'an erased event had been sent again after a restore: to repeat its erasure after a further restore, name its first offset and time';
 const WAS_CLAIMED =
-  'an erased event had been sent again after a restore, with this unsigned position: it can return after a further restore unless you erase the position, which may be that of another event';
+  'an erased event had been sent again after a restore, without a signed position: to repeat its erasure after a further restore, name this offset, time and write';
 
 interface Edits {
   readonly offsets: ReadonlySet<number>;
@@ -43,28 +49,32 @@ export async function eraseEvent(
   unfinished: UnfinishedErasures | undefined,
   log: RoomLog,
   room: string,
-  named: EventName,
+  named: EventToErase,
 ): Promise<Erased> {
   const { partition } = log;
-  const shown = await partition.whenSynced(() => findEvent(partition, room, named));
-  const event =
-    shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named)));
+  const { write } = named;
+  const present = write && (await stopWrite(services, partition, room, writeNamed(write)));
+  if (present) return eraseEvent(services, unfinished, log, room, present);
+  const [shown, event] = write ? [] : await eventToErase(partition, room, named);
   const name: ErasedEvent = { topic: partition.client.topic, room, offset: named.offset };
   if (named.timestampMs !== undefined) {
-    const erasure: EventErasure = { type: 'event', ...name, timestampMs: named.timestampMs };
+    const erasure: EventErasure = { type: 'event', ...name, timestampMs: named.timestampMs, write };
     if (event === undefined || mayOnlyClaim(event, erasure))
       await eraseLost(services, unfinished, log, erasure);
   }
+  if (unfinished !== undefined && !write) await rejectRivalClaims(partition, room, named);
   if (event === undefined) {
     // An earlier attempt may have left only the files.
     if (await hasHadFiles(services)) await eraseNotedFiles(services, name);
     return { isFound: false, isErased: false };
   }
-  const former = otherFirstPositionOf(event, named);
-  // A position that no server has signed may be that of another user's event, which a repeated erasure would take.
-  const first = former && hasSignedPosition(event, former) ? former : undefined;
-  if (former)
-    services.logger.warn(first ? WAS_RESENT : WAS_CLAIMED, { topic: name.topic, room, ...former });
+  const first = lastingNameOf(event, named);
+  if (first)
+    services.logger.warn(first.write ? WAS_CLAIMED : WAS_RESENT, {
+      topic: name.topic,
+      room,
+      ...first,
+    });
   const work = async (): Promise<Erased> => ({
     ...(await eraseFound(services, log, name, event, shown !== undefined)),
     ...(first && { first }),
@@ -75,11 +85,54 @@ export async function eraseEvent(
   return unfinished.during({ type: 'event', ...name, timestampMs }, work);
 }
 
-/** Undefined unless a page has sent the event again, and the caller has named its new position. */
-function otherFirstPositionOf(event: LogRecord, named: EventName): Position | undefined {
-  const { firstOffset: offset, acceptedMs: timestampMs } = event;
-  const isNamed = offset === named.offset && timestampMs === named.timestampMs;
-  return offset === undefined || isNamed ? undefined : { offset, timestampMs };
+/** The reverse of `claimOfEvent`. */
+function writeNamed(text: string): WriteName {
+  const parts = /^(.+\|[\w-]+):(\d{1,15})$/s.exec(text);
+  if (parts === null) throw new RangeError('`write` must be as in the `first` of an erasure');
+  return { writer: parts[1]!, sequence: Number(parts[2]) };
+}
+
+/** Keeps the write from returning. If it has done so already, this resolves with the position of its event. */
+async function stopWrite(
+  { logs }: Services,
+  partition: FollowedPartition,
+  room: string,
+  write: WriteName,
+): Promise<Position | undefined> {
+  await noteEventErasure(logs, partition.client.topic, room, write);
+  return partition.whenSynced(async () => {
+    const stored = await partition.ask(({ writes }) =>
+      writes.find(room, write.writer, write.sequence),
+    );
+    const event =
+      typeof stored === 'object' ? await recordOrTrace(partition, room, stored.offset) : undefined;
+    return event && { offset: event.offset, timestampMs: event.timestampMs };
+  });
+}
+
+/** The second is also set for an event that was removed. */
+async function eventToErase(
+  partition: FollowedPartition,
+  room: string,
+  named: EventName,
+): Promise<[shown: LogRecord | undefined, event: LogRecord | undefined]> {
+  const shown = await partition.whenSynced(() => findEvent(partition, room, named));
+  return [
+    shown,
+    shown ?? (await partition.despiteDamage(() => removedEvent(partition, room, named))),
+  ];
+}
+
+/** What finds a resent event after a further restore. Undefined if the caller has named that. */
+function lastingNameOf(event: LogRecord, named: EventName): Erased['first'] {
+  const { firstOffset, acceptedMs, writer, sequence } = event;
+  if (firstOffset === undefined || writer === undefined) return undefined;
+  const first = { offset: firstOffset, timestampMs: acceptedMs };
+  const isNamed = firstOffset === named.offset && acceptedMs === named.timestampMs;
+  if (hasSignedPosition(event, first)) return isNamed ? undefined : first;
+  // A position that no server has signed may be that of another user's event, which a repeated erasure would take.
+  const { offset, timestampMs } = event;
+  return { offset, timestampMs, write: claimOfEvent({ writer, sequence }) };
 }
 
 /** A restore may have lost the event. Then its page sends it again, and its edits may be back already. */
@@ -91,14 +144,14 @@ async function eraseLost(
 ): Promise<void> {
   const { logs, serverWriter } = services;
   const { partition } = log;
-  const { topic, room, offset, timestampMs } = erasure;
+  const { topic, room, offset, timestampMs, write } = erasure;
   const position = { offset, timestampMs };
   // The note stays for ever, and no page can bring back an event that has expired or whose room was deleted.
   const isGone =
     offset < partition.logStart || timestampMs <= ((await deletedMs(logs, erasure, NOBODY)) ?? -1);
-  if (!isGone) await noteEventErasure(logs, topic, room, position);
+  if (!isGone && !write) await noteEventErasure(logs, topic, room, position);
   const edits = await partition.despiteDamage(() =>
-    editsNamed(partition, room, [claimOfEvent(position)]),
+    editsNamed(partition, room, [write || claimOfEvent(position)]),
   );
   if (edits.marks.length === 0) return;
   const work = async (): Promise<void> => {

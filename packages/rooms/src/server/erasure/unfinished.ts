@@ -39,6 +39,8 @@ export interface EventErasure {
   readonly room: string;
   readonly offset: number;
   readonly timestampMs: number;
+  /** As in `EventToErase`. */
+  readonly write?: string | undefined;
 }
 
 export interface ErasureOfAuthor {

@@ -6,6 +6,7 @@ import { TRACES_KEY, traceIn } from './erased-events.ts';
 import { deletedEventKeyOf } from './event-endings.ts';
 import {
   SERVER_WRITER,
+  RIVAL_CLAIM,
   STREAM_STATE_KEY,
   earlyChangesKeyOf,
   firstPositionKeyOf,
@@ -100,8 +101,10 @@ function rememberNotes(writes: Writes, record: LogRecord): void {
 function rememberFirstPosition(writes: Writes, event: LogRecord, firstOffset: number): void {
   const first = { offset: firstOffset, timestampMs: event.acceptedMs };
   const key = firstPositionKeyOf(first);
-  if (hasSignedPosition(event, first) || typeof writes.find(event.room, key, 0) !== 'object')
+  const known = writes.find(event.room, key, 0);
+  if (hasSignedPosition(event, first) || typeof known !== 'object')
     writes.add(event.room, key, 0, event.offset);
+  else if (known.offset !== event.offset) writes.add(event.room, key, RIVAL_CLAIM, event.offset);
 }
 
 function rememberDeletedEvent(writes: RoomStore['writes'], { room, key, offset }: LogRecord): void {

@@ -12,6 +12,8 @@ import type { ServerWriter } from './writes/server-writer.ts';
 /** A room of the state topic that no page can name. */
 const ROOM = '\u0000lineage';
 const KEY = 'topics';
+/** Has `signedSinceMs` for an app that an earlier release has started. To add it to the other row would look like a move. */
+const SIGNED_KEY = 'signed since';
 const SECRET_BYTES = 32;
 const ID_BYTES = 12;
 
@@ -31,8 +33,12 @@ export interface Lineage {
   readonly secret: string;
   /** Missing if an earlier version has made the secret. */
   readonly createdMs?: number;
+  /** When a server first ran that signs the ids of events (provenance.ts). */
+  readonly signedSinceMs: number;
   readonly topics: readonly TopicLineage[];
 }
+
+type StoredLineage = Omit<Lineage, 'signedSinceMs'> & { readonly signedSinceMs?: number };
 
 /** Each page that connects needs the id. */
 const IDS = /* @__PURE__ */ new WeakMap<Lineage, { copy: string | undefined; id: string }>();
@@ -80,14 +86,16 @@ export async function noteLineage(
   topics: readonly NamedId[],
 ): Promise<Lineage> {
   const { random, clock } = state.partition.client.cluster.host;
-  let lineage: Lineage | undefined;
+  const nowMs = Math.ceil(clock.wallTimeMs());
+  let lineage: StoredLineage | undefined;
   await writer.change(state, ROOM, KEY, (stored) => {
     const stateId = state.partition.topicId;
-    const before: Lineage = stored
-      ? (JSON.parse(utf8Decode(stored)) as Lineage)
+    const before: StoredLineage = stored
+      ? (JSON.parse(utf8Decode(stored)) as StoredLineage)
       : {
           secret: bytesToHex(random.bytes(SECRET_BYTES)),
-          createdMs: Math.ceil(clock.wallTimeMs()),
+          createdMs: nowMs,
+          signedSinceMs: nowMs,
           topics: [],
         };
     const known = new Map(before.topics.map((it) => [it.name, it]));
@@ -100,5 +108,11 @@ export async function noteLineage(
     const text = JSON.stringify(lineage);
     return stored && utf8Decode(stored) === text ? undefined : utf8Encode(text);
   });
-  return lineage!;
+  let signedSinceMs = lineage!.signedSinceMs;
+  if (signedSinceMs === undefined)
+    await writer.change(state, ROOM, SIGNED_KEY, (stored) => {
+      signedSinceMs = stored ? Number(utf8Decode(stored)) : nowMs;
+      return stored ? undefined : utf8Encode(String(nowMs));
+    });
+  return { ...lineage!, signedSinceMs: signedSinceMs! };
 }

@@ -58,7 +58,10 @@ export const firstPositionKeyOf = ({ offset, timestampMs }: Position): string =>
   `\n${offset}@${timestampMs}`;
 export const earlyChangesKeyOf = (writerKey: string): string => `${writerKey}\t`;
 
-/** And under this one the writes of a writer that were refused because of a restore. */
+/** The event of a former position has the sequence 0. A further event that claims the position has this one. */
+export const RIVAL_CLAIM = 1;
+
+/** Under this key it has the writes of a writer that were refused because of a restore. */
 export const undoneWritesKeyOf = (writerKey: string): string => `${writerKey}\r`;
 
 /** In `REPLACES_HEADER` it stands for the record in front, whose offset was not known yet. */

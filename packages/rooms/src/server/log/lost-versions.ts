@@ -6,7 +6,7 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { Position } from '../../records/room-record.ts';
-import type { LogRecord } from './log-record.ts';
+import type { LogRecord, WriteName } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { rowsIn } from './room-rows.ts';
 import { authorTagOf } from './secret-hashes.ts';
@@ -70,13 +70,18 @@ export async function areRowsErased(
   );
 }
 
+const keyOfEvent = (topic: string, room: string, event: Position | WriteName): string =>
+  'writer' in event
+    ? digestOf(topic, room, event.writer, event.sequence)
+    : digestOf(topic, room, event.offset, event.timestampMs);
+
 export const noteEventErasure = (
   logs: RoomLogs,
   topic: string,
   room: string,
-  { offset, timestampMs }: Position,
+  event: Position | WriteName,
 ): Promise<void> =>
-  logs.changeState(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs), (stored) =>
+  logs.changeState(EVENT_ERASURES, keyOfEvent(topic, room, event), (stored) =>
     stored === undefined ? '{}' : undefined,
   );
 
@@ -84,10 +89,9 @@ export const isEventErased = async (
   logs: RoomLogs,
   topic: string,
   room: string,
-  { offset, timestampMs }: Position,
+  event: Position | WriteName,
 ): Promise<boolean> =>
-  (await logs.state.partition.row(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs))) !==
-  undefined;
+  (await logs.state.partition.row(EVENT_ERASURES, keyOfEvent(topic, room, event))) !== undefined;
 
 export async function formerAuthorsOf(
   logs: RoomLogs,

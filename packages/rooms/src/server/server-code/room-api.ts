@@ -178,29 +178,48 @@ export interface ServerRoom {
     from: Topic<never, never, unknown, unknown> | string,
     options: PreloadOptions<U>,
   ): Promise<Preloaded>;
-  /** Gives an event a new value. Resolves with false if the room does not have the event. */
+  /**
+   * Gives an event a new value. Resolves with false if the room does not have the event. Like `remove` and `erase`, it rejects with
+   * the `RoomError` 'EventUnclear' if a restore has left it open which event had the position.
+   */
   edit<V>(
     of: Topic<string, V, unknown, unknown> | string,
-    event: { readonly offset: number; readonly timestampMs?: number | undefined },
+    event: {
+      readonly offset: number;
+      readonly timestampMs?: number | undefined;
+      readonly author?: unknown;
+    },
     value: NoInfer<V>,
   ): Promise<boolean>;
   /** Takes an event out of all timelines. Resolves with false if the room does not have it. */
   remove(
     of: Topic<never, never, unknown, unknown> | string,
-    event: { readonly offset: number; readonly timestampMs?: number | undefined },
+    event: {
+      readonly offset: number;
+      readonly timestampMs?: number | undefined;
+      readonly author?: unknown;
+    },
   ): Promise<boolean>;
   /**
    * Removes an event, unless it was removed before. `isErased` tells whether the cluster also takes it out of its files,
    * with its edits and the errors of handlers for it. Both are false if the room has no such event. `copies` and `remaining` are as in `delete`.
-   * If a page had sent the event again after a restore, `first` has its first position. Pass that to repeat the call after a further restore.
+   * If a page had sent the event again after a restore, `first` has a name that outlasts a further one. Pass all of it to repeat the call then.
    */
   erase(
     of: Topic<never, never, unknown, unknown> | string,
-    event: { readonly offset: number; readonly timestampMs?: number | undefined },
+    event: {
+      readonly offset: number;
+      readonly timestampMs?: number | undefined;
+      readonly write?: string | undefined;
+    },
   ): Promise<{
     readonly isFound: boolean;
     readonly isErased: boolean;
-    readonly first?: { readonly offset: number; readonly timestampMs: number };
+    readonly first?: {
+      readonly offset: number;
+      readonly timestampMs: number;
+      readonly write?: string;
+    };
     readonly copies?: readonly string[];
     readonly remaining?: AuthorErasure['remaining'];
   }>;

@@ -6,12 +6,13 @@ import { splitName } from '../../queries/tables.ts';
 import type { RoomRecord } from '../../records/room-record.ts';
 import type { Admitted } from '../admission/app-writes.ts';
 import { whyPublishedTwice } from '../admission/converted-twice.ts';
-import { findEvent, mayOnlyClaim, type EventName } from '../admission/event-lookup.ts';
+import { findEvent } from '../admission/event-lookup.ts';
+import { checkClaim, rejectRivalClaims } from '../admission/unsigned-claims.ts';
 import { atRoom, type Call, type InRoom } from '../peers/calls/api.ts';
 import { ownTopic, type InTopic } from '../peers/calls/same-topic.ts';
 import { beginInDatabases, type Remaining } from '../erasure/databases.ts';
 import { deleteRoom, finishDeletion } from '../erasure/delete-room.ts';
-import { eraseEvent, type Erased } from '../erasure/erase-event.ts';
+import { eraseEvent, type Erased, type EventToErase } from '../erasure/erase-event.ts';
 import type { EraseStores, Unreached } from '../erasure/stores.ts';
 import {
   reasonToStop,
@@ -33,10 +34,8 @@ import { selectRelated, type RelatedRequest, type RelatedRows } from '../readers
 import type { Services } from '../services.ts';
 
 const QUERY_BYTES_MAX = 64 * 2 ** 20;
-const FOLLOWS_CLAIM =
-  "server code changes an event by a position that only the event's page has claimed after a restore: pass its `author`, so that no other event can be changed";
 
-export type NamedEvent = InTopic & EventName;
+export type NamedEvent = InTopic & EventToErase;
 
 export interface RoomOwner {
   readonly write: Call<RoomWrite, Written>;
@@ -107,17 +106,15 @@ export function roomOwner(
     ),
     markFor: atRoom(services, 'mark', async (request) => {
       const { partition } = logOf(request);
-      const event = await partition.whenSynced(() => findEvent(partition, request.room, request));
+      const event = await partition.whenSynced(async () => {
+        await rejectRivalClaims(partition, request.room, request);
+        return findEvent(partition, request.room, request);
+      });
       const refusal =
         request.content.isConverted &&
         (await whyPublishedTwice(services, ownTopic(app, request), request.content, event));
       if (refusal) throw new RoomError(refusal, request.room);
-      if (event && request.eventAuthor === undefined && mayOnlyClaim(event, request))
-        services.warnings.warn(FOLLOWS_CLAIM, {
-          topic: request.topic,
-          room: request.room,
-          offset: event.offset,
-        });
+      if (event) await checkClaim(services, request, event, request.content.value === null);
       return event && { content: changeMark(event, request.content), eventOffset: event.offset };
     }),
     async erase(request) {

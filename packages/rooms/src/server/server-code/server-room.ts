@@ -453,13 +453,14 @@ export class TrustedRoom implements ServerRoom {
 
   async #named(
     topic: AnyTopic,
-    named: { readonly offset: number; readonly timestampMs?: unknown },
+    named: { readonly offset: number; readonly timestampMs?: unknown; readonly write?: unknown },
   ): Promise<NamedEvent> {
     if (topic.keep === 'latest') throw new RangeError(`${topic.name} has rows, not events`);
     if (!Number.isSafeInteger(named.offset)) throw new RangeError('an event needs its `offset`');
     await this.#parts.ready;
     const timestampMs = typeof named.timestampMs === 'number' ? named.timestampMs : undefined;
-    return { room: this.name, topic: topic.name, offset: named.offset, timestampMs };
+    const write = typeof named.write === 'string' ? named.write : undefined;
+    return { room: this.name, topic: topic.name, offset: named.offset, timestampMs, write };
   }
 
   async attach(body: FileSource, options: AttachFileOptions): Promise<FileRef> {
