@@ -6,6 +6,7 @@ import { hostJobs } from '@odradek/simulator/testing';
 import {
   ClientPage,
   RoomsWorld,
+  WirePage,
   startClient,
   whileStopped,
 } from '@odradek/simulator/testing/rooms';
@@ -266,6 +267,37 @@ it('an edit that waits for its event since bdd77d7c is erased by the position of
   await visit('ann');
   expect(isInFiles('edit to erase')).toBe(false);
   expect(await world.result(room.read(notes))).toMatchObject([{ value: 'edit to keep' }]);
+});
+
+it('what a server of cc830b08 has noted of unsigned writes still holds', async () => {
+  const name = 'unsigned-cc830b08';
+  const { claimed } = await storedData<{ claimed: { offset: number; timestampMs: number } }>(name);
+  const { world } = await open(name);
+  const server = world.servers[0]!.server!;
+  const ann = await WirePage.open(world, 'ann', { writer: 'w' });
+  const lost = { sequence: 3, acceptedMs: claimed.timestampMs, origin: 9, isRepeated: true };
+  expect(await ann.answer(ann.write('team', 'notes', 'erased', lost))).toMatchObject({
+    errorName: 'Superseded',
+  });
+  await expect(world.result(server.room('team').remove(notes, claimed))).rejects.toMatchObject({
+    errorName: 'EventUnclear',
+  });
+  expect(await world.result(server.eraseAuthor('eve'))).toMatchObject({
+    isErased: false,
+    remaining: [{ topic: 'plain', until: expect.stringContaining('"b" in team') }],
+  });
+});
+
+it('an app that an earlier commit has started notes once since when its events are signed', async () => {
+  const { world, stateRows } = await open('provenance-1629db7b');
+  const times = async () =>
+    [...(await stateRows(''))].flatMap(([key, value]) =>
+      key.endsWith('signed since') ? value : [],
+    );
+  const noted = await times();
+  expect(noted).toEqual([expect.stringMatching(/^\d{13}$/)]);
+  await whileStopped(world, async () => {});
+  expect(await times()).toEqual(noted);
 });
 
 it('a lost event that a page of 8128ee4e has resent gets its former id', async () => {

@@ -47,6 +47,8 @@ async function startStage(writeProgram, appName) {
       export * from './packages/simulator/src/testing/backups.ts';
       export * from './packages/simulator/src/testing/client-page.ts';
       export { startBoard } from './packages/simulator/src/testing/test-board.ts';
+      export { WirePage } from './packages/simulator/src/testing/wire-page.ts';
+      export { WALL_ORIGIN_MS } from './packages/simulator/src/time/virtual-clock.ts';
       export { startClient } from './packages/simulator/src/workload/client-host.ts';
     `)
   );
@@ -322,6 +324,21 @@ const FILLERS = {
     await restore();
     await visit(bob);
     return { erased: { offset: first.offset, timestampMs: first.timestampMs } };
+  },
+
+  /** No server has signed Ann's lost writes. Her row and one event are back, and her next event was erased by its write. */
+  async unsigned({ product, world, notes, restore }) {
+    const nowMs = () => product.WALL_ORIGIN_MS + Math.ceil(world.scheduler.nowMs);
+    const claimed = { offset: 7, timestampMs: nowMs() };
+    world.brokers[0].restoredMs = nowMs() + SETTLING_MS;
+    await restore();
+    const ann = await product.WirePage.open(world, 'ann', { writer: 'w' });
+    const lost = { acceptedMs: claimed.timestampMs, origin: claimed.offset, isRepeated: true };
+    await ann.answer(ann.write('team', 'plain', { title: 'lost' }, { ...lost, key: 'b' }));
+    await ann.answer(ann.write('team', 'notes', 'claims', lost));
+    const erased = { offset: 8, timestampMs: nowMs(), write: 'ann|w:3' };
+    await world.result(world.servers[0].server.room('team').erase(notes, erased));
+    return { claimed };
   },
 };
 
