@@ -240,7 +240,8 @@ describe('a write that claims the former position of an event of another user', 
       const { ann, restore, claim, erase, authors } = await startWithClaim();
       await restore({ isOffsetTaken });
       await claim();
-      await erase();
+      // It would name the event of eve, and take the place of the position in the caller's notes.
+      expect((await erase()).first).toBeUndefined();
       await ann.comeBack();
       expect(await authors()).not.toContain('ann');
       expect(ann.refusals).toEqual(['Superseded']);
@@ -360,7 +361,7 @@ describe('an event from before servers have signed ids', () => {
       await world.until(() => bob.messages().length > 0);
       await accepted(bob.room.edit(chat, bob.messages()[0]!, 'PRIVATE'));
       leave();
-      const { first } = await world.result(room().erase(chat, position));
+      const { first } = await world.result(room().erase(chat, (await events())[0]!));
       await restore();
       if (order === 'before') await bob.comeBack();
       await world.result(room().erase(chat, first!));

@@ -128,8 +128,8 @@ function lastingNameOf(event: LogRecord, named: EventName): Erased['first'] {
   const { firstOffset, acceptedMs, writer, sequence } = event;
   if (firstOffset === undefined || writer === undefined) return undefined;
   const first = { offset: firstOffset, timestampMs: acceptedMs };
-  const isNamed = firstOffset === named.offset && acceptedMs === named.timestampMs;
-  if (hasSignedPosition(event, first)) return isNamed ? undefined : first;
+  if (firstOffset === named.offset && acceptedMs === named.timestampMs) return undefined;
+  if (hasSignedPosition(event, first)) return first;
   // A position that no server has signed may be that of another user's event, which a repeated erasure would take.
   const { offset, timestampMs } = event;
   return { offset, timestampMs, write: claimOfEvent({ writer, sequence }) };
