@@ -108,11 +108,16 @@ export async function noteLineage(
     const text = JSON.stringify(lineage);
     return stored && utf8Decode(stored) === text ? undefined : utf8Encode(text);
   });
-  let signedSinceMs = lineage!.signedSinceMs;
-  if (signedSinceMs === undefined)
-    await writer.change(state, ROOM, SIGNED_KEY, (stored) => {
-      signedSinceMs = stored ? Number(utf8Decode(stored)) : nowMs;
-      return stored ? undefined : utf8Encode(String(nowMs));
-    });
-  return { ...lineage!, signedSinceMs: signedSinceMs! };
+  const signedSinceMs = lineage!.signedSinceMs ?? (await noteSigning(writer, state, nowMs));
+  return { ...lineage!, signedSinceMs };
+}
+
+/** A server also starts with a full disk, so it does not wait for the write. If that fails, the next start notes a later time. */
+async function noteSigning(writer: ServerWriter, state: RoomLog, nowMs: number): Promise<number> {
+  const { partition } = state;
+  const row = await partition.despiteDamage(() => partition.row(ROOM, SIGNED_KEY));
+  if (row?.value) return Number(utf8Decode(row.value));
+  const value = utf8Encode(String(nowMs));
+  writer.change(state, ROOM, SIGNED_KEY, (stored) => (stored ? undefined : value)).catch(() => {});
+  return nowMs;
 }
