@@ -6,19 +6,22 @@ import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { Position } from '../../records/room-record.ts';
-import type { LogRecord } from './log-record.ts';
+import type { LogRecord, WriteName } from './log-record.ts';
 import type { RoomLogs } from './room-logs.ts';
 import { rowsIn } from './room-rows.ts';
 import { authorTagOf } from './secret-hashes.ts';
 
-/** By `TOPIC|TAG`, the topics and tables whose rows an author's last erasure has kept. `TOPIC|` has the time of anybody's. */
+/** By `TOPIC|TAG`, the topics and tables whose rows an author's last erasure has kept. `TOPIC|` has those that all erasures have kept. */
 const ROW_ERASURES = '\u0000row erasures';
-/** By digest, the events that `erase` has not found. */
+/** By the digest of a position or of a write, the events that must not return. */
 const EVENT_ERASURES = '\u0000event erasures';
 /** By the digest of a resent version, the tags of the authors of the lost versions on which it was written. */
 const FORMER_AUTHORS = '\u0000former authors';
 /** The same versions, for one of these authors. */
 const heirsRoomOf = (topic: string, tag: string): string => `\u0000heirs/${topic}/${tag}`;
+
+/** In place of a tag, for the versions that do not tell which one they have replaced. */
+const UNKNOWN = 'unknown';
 
 /** A version of a row. It has the same name before and after a restore. */
 export interface VersionName {
@@ -47,7 +50,10 @@ export async function noteRowErasure(
     logs.changeState(ROW_ERASURES, `${topic}|${authorTagOf(logs, author)}`, () =>
       JSON.stringify(kept),
     ),
-    logs.changeState(ROW_ERASURES, `${topic}|`, () => '[]'),
+    logs.changeState(ROW_ERASURES, `${topic}|`, (stored) => {
+      const before = stored === undefined ? kept : (JSON.parse(stored) as string[]);
+      return JSON.stringify(kept.filter((table) => before.includes(table)));
+    }),
   ]);
 }
 
@@ -64,13 +70,18 @@ export async function areRowsErased(
   );
 }
 
+const keyOfEvent = (topic: string, room: string, event: Position | WriteName): string =>
+  'writer' in event
+    ? digestOf(topic, room, event.writer, event.sequence)
+    : digestOf(topic, room, event.offset, event.timestampMs);
+
 export const noteEventErasure = (
   logs: RoomLogs,
   topic: string,
   room: string,
-  { offset, timestampMs }: Position,
+  event: Position | WriteName,
 ): Promise<void> =>
-  logs.changeState(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs), (stored) =>
+  logs.changeState(EVENT_ERASURES, keyOfEvent(topic, room, event), (stored) =>
     stored === undefined ? '{}' : undefined,
   );
 
@@ -78,10 +89,9 @@ export const isEventErased = async (
   logs: RoomLogs,
   topic: string,
   room: string,
-  { offset, timestampMs }: Position,
+  event: Position | WriteName,
 ): Promise<boolean> =>
-  (await logs.state.partition.row(EVENT_ERASURES, digestOf(topic, room, offset, timestampMs))) !==
-  undefined;
+  (await logs.state.partition.row(EVENT_ERASURES, keyOfEvent(topic, room, event))) !== undefined;
 
 export async function formerAuthorsOf(
   logs: RoomLogs,
@@ -112,6 +122,16 @@ export async function noteFormerAuthors(
     ),
   ]);
 }
+
+/** No server has signed such a version, so a row gets only one of these notes. */
+export const noteUnknownAuthors = (
+  logs: RoomLogs,
+  topic: string,
+  version: VersionName,
+): Promise<void> =>
+  logs.changeState(heirsRoomOf(topic, UNKNOWN), digestOf(version.room, version.key), () =>
+    JSON.stringify(version),
+  );
 
 /** The version that it had replaced has returned while its write waited, so the log links it to its former authors again. */
 export async function forgetHeir(
