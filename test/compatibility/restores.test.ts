@@ -90,8 +90,8 @@ it('a hold of 708ccce1 keeps its user waiting until it ends', async () => {
   }
   await expect.poll(() => readers).toEqual(['bob']);
   const log = broker.bridgePort().logOf('db');
-  const { position, topics } = log.reconciliationHold()!;
-  expect(topics).toEqual(['tasks']);
-  await log.endReconciliationHold(position);
+  const [hold] = log.reconciliationHolds();
+  expect(hold!.topics).toEqual(['tasks']);
+  await log.endReconciliationHold(hold!);
   await expect.poll(() => readers).toEqual(['bob', 'ann']);
 });

@@ -6,7 +6,8 @@ import { promisify } from 'node:util';
 import { postgres, type Bridge, type BridgeOptions } from '@odradek/postgres';
 import { defineApp, topic } from '@odradek/rooms';
 import type { BridgePort } from '@odradek/rooms/bridges';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { backUpBroker, restoreBroker } from '../../packages/node/src/backup.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
@@ -21,6 +22,7 @@ import { until } from '../support/until.ts';
 
 const cards = topic<string, string>('cards', { keep: 'latest' });
 const SECRET = "update cards set text = 'secret'";
+const BAN = "insert into rights values ('ann'); select odradek.recheck('ann')";
 
 let server: PostgresServer;
 let count = 0;
@@ -125,11 +127,19 @@ async function start({
   const untilSecretIsInLog = (): Promise<void> =>
     until(async () => (await broker.room('team').get(cards, 'a'))?.value === 'secret');
   return {
-    ...{ pool, at, rights, syncRights, startBridge, watch, rightOf, untilSecretIsInLog },
+    ...{ pool, db, at, rights, syncRights, startBridge, watch, rightOf, untilSecretIsInLog },
     bridge: () => bridge,
     block: (): void => void (isBlocked = true),
     afterNextWrite: (then: () => Promise<unknown>): void => void (afterNextWrite = then),
     readRooms: (): void => void (readsRooms = true),
+    /** No bridge gets a connection until the result is called. */
+    async cutOff(): Promise<() => void> {
+      const all = Array.from({ length: pool.options.max }, () => pool.connect());
+      const clients = await Promise.all(all);
+      const release = (): void => clients.splice(0).forEach((it) => it.release());
+      onTestFinished(release);
+      return release;
+    },
     dump: () => run('pg_dump', '-Fc', '-f', at('dump'), url),
     restore: () => run('pg_restore', '--clean', '--if-exists', '-d', url, at('dump')),
     async grantAnn(): Promise<void> {
@@ -144,10 +154,10 @@ async function start({
       return pages;
     },
     /** Stops the bridge and the server, runs `between`, and starts the server with this folder. */
-    async restart(dataDir: string, between = (): void => {}): Promise<void> {
+    async restart(dataDir: string, between = (): unknown => undefined): Promise<void> {
       await bridge.stop();
       await broker.stop();
-      between();
+      await between();
       broker = await serve(dataDir);
     },
     /** Lets the reconciliation of the rights go on only when the log has the secret. */
@@ -256,7 +266,7 @@ it.each(['restored', 'lost'])('gives a banned user nothing new if the log was %s
   const club = await start();
   await club.grantAnn();
   await club.restart('log', () => cpSync(club.at('log'), club.at('restored'), { recursive: true }));
-  await club.pool.query("insert into rights values ('ann'); select odradek.recheck('ann')");
+  await club.pool.query(BAN);
   await club.startBridge().caughtUp();
   await club.restart(fate);
   const pages = [await club.watch('ann'), await club.watch('bob')] as const;
@@ -264,6 +274,47 @@ it.each(['restored', 'lost'])('gives a banned user nothing new if the log was %s
   club.block();
   club.startBridge();
   await club.expectOnlyBobToKnow([...pages]);
+});
+
+it.each(['is as it was', 'is restored too'])(
+  'asks no rule in a restored log until a bridge has reached Postgres, which %s',
+  async (fate) => {
+    const club = await start();
+    await club.grantAnn();
+    await club.restart('log', () => backUpBroker(club.at('log'), club.at('backup')));
+    await club.pool.query(BAN);
+    await club.startBridge().caughtUp();
+    await club.dump();
+    await club.restart('restored', () => restoreBroker(club.at('backup'), club.at('restored'), {}));
+    expect(await club.rightOf('ann')).toBe('RuleFailed');
+    await club.restart('restored');
+    const pages = [await club.watch('ann'), await club.watch('bob')] as const;
+    if (fate === 'is restored too') await club.restore();
+    await club.pool.query(SECRET);
+    club.block();
+    club.startBridge();
+    await club.expectOnlyBobToKnow([...pages]);
+    expect(pages[0].seen).not.toContain('open');
+
+    await club.restart('restored');
+    await club.cutOff();
+    club.startBridge();
+    expect([await club.rightOf('ann'), await club.rightOf('bob')]).toEqual([
+      'NotAllowed',
+      'granted',
+    ]);
+  },
+);
+
+it('lets pages go on in a restored log that has missed nothing', async () => {
+  const club = await start();
+  await club.restart('restored', async () => {
+    await backUpBroker(club.at('log'), club.at('backup'));
+    await restoreBroker(club.at('backup'), club.at('restored'), {});
+  });
+  const bob = await club.watch('bob');
+  club.startBridge();
+  await until(() => bob.seen.has('open'));
 });
 
 it('gives a banned user nothing new in a log that has been retired', async () => {
@@ -280,19 +331,89 @@ it('gives a banned user nothing new in a log that has been retired', async () =>
   await club.expectOnlyBobToKnow(pages);
 });
 
-it('asks no rule during the first copy of a topic that `rulesRead` names', async () => {
+describe.each([{}, { rulesRead: ['rights'] }])('a first copy, with the options %j', (options) => {
+  it.each(['topic', 'second table of a topic'])('grants nothing by a new %s', async (what) => {
+    const club = await start({ isSynced: false });
+    if (what !== 'topic') {
+      await club.db.syncTable('cards', {
+        topic: club.rights,
+        room: "'other'",
+        value: `'""'::jsonb`,
+      });
+      await club.bridge().caughtUp();
+    }
+    await club.bridge().stop();
+    await club.syncRights();
+    club.readRooms();
+    await club.pool.query(SECRET);
+    club.block();
+    club.startBridge(options);
+    await club.untilSecretIsInLog();
+    expect(await club.rightOf('ann')).toBe('RuleFailed');
+    await club.expectOnlyBobToKnow([await club.watch('ann'), await club.watch('bob')]);
+  });
+
+  it('takes back what a rule has granted before the bridge began', async () => {
+    const club = await start({ isSynced: false });
+    await club.bridge().stop();
+    await club.syncRights();
+    club.readRooms();
+    const pages = await club.openPages();
+    await club.pool.query(SECRET);
+    club.block();
+    club.startBridge(options);
+    await club.expectOnlyBobToKnow(pages);
+  });
+
+  it.each(['log', 'lost'])('grants nothing before the bridge reaches Postgres: %s', async (log) => {
+    const club = await start({ isSynced: false });
+    await club.restart(log);
+    await club.syncRights();
+    club.readRooms();
+    await club.pool.query(SECRET);
+    const reconnect = await club.cutOff();
+    club.block();
+    club.startBridge(options);
+    expect(await club.rightOf('ann')).toBe('RuleFailed');
+    const pages = [await club.watch('ann'), await club.watch('bob')] as const;
+    reconnect();
+    await club.expectOnlyBobToKnow([...pages]);
+    expect(pages[0].seen).not.toContain('open');
+  });
+});
+
+it('lets no page wait for the first copy of a topic that the server does not read', async () => {
   const club = await start({ isSynced: false });
   await club.bridge().stop();
   await club.syncRights();
-  club.readRooms();
-  const pages = [await club.watch('ann'), await club.watch('bob')] as const;
   await club.pool.query(SECRET);
   club.block();
-  club.startBridge({ rulesRead: [club.rights] });
-  await club.expectOnlyBobToKnow([...pages]);
+  const bridge = club.startBridge();
+  await club.untilSecretIsInLog();
+  const bob = await club.watch('bob');
+  await until(() => bob.seen.has('secret'));
+  expect((await bridge.status()).reconciliations.map((it) => it.topic)).toEqual(['rights']);
 });
 
-const BAN = "insert into rights values ('ann'); select odradek.recheck('ann')";
+it('holds the user of a recheck that comes after the reconciliation of a deploy has begun', async () => {
+  const club = await start();
+  await club.grantAnn();
+  await club.pool.query("insert into rights values ('eve')");
+  await club.bridge().caughtUp();
+  const pages = await club.openPages();
+  await club.bridge().stop();
+  // The new options show a ban that no trigger notes.
+  await club.pool.query("insert into rights values ('ann'); delete from odradek.notes");
+  await club.syncRights('to_jsonb(upper(id))');
+  club.block();
+  club.startBridge();
+  const begun = "select from odradek.cursors where (progress ->> 'goal')::integer > generation";
+  await until(async () => (await club.pool.query(begun)).rowCount === 1);
+  await club.pool.query(`select odradek.recheck('ann'); ${SECRET}`);
+  await until(() => pages[1].seen.has('secret'));
+  await club.expectOnlyBobToKnow(pages);
+});
+
 /** What the collector does with a change that takes too long. */
 const DROP_NOTE = `delete from odradek.notes where tag <> 0;
   select odradek.request_reconciliation('rights', 'a change of rights takes too long')`;

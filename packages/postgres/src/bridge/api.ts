@@ -5,8 +5,8 @@ export interface BridgeOptions {
   readonly pollMs?: number;
   /**
    * The topics whose rows your rules or `authenticate` read, or their names. An `odradek.recheck` waits for the earlier changes
-   * of these, and all later changes wait for it. After a restore, pages wait until these are reconciled. By default all topics.
-   * Give `[]` if your rules only ask Postgres.
+   * of these, and all later changes wait for it. After a restore and during a first copy, pages wait until these are reconciled.
+   * By default all topics. Give `[]` if your rules only ask Postgres.
    */
   readonly rulesRead?: readonly ({ readonly name: string } | string)[];
 }

@@ -4,12 +4,14 @@
  *
  * Each cause of a hold stays in the database or the log until the hold is in force. So the next bridge repeats what one has left undone.
  */
-import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
+import type { AwaitedTopics, BridgePort, SourceLog } from '@odradek/rooms/bridges';
+import { literal } from '../pool.ts';
 import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
 import { IS_COLLECTED, mayHaveLost } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
-import { delaysRechecks, isReconciled, topicStates, type TopicState } from './topic-states.ts';
+import type { Progress } from './progress.ts';
+import { isReconciled, topicStates, whereRechecksWait, type TopicState } from './topic-states.ts';
 
 /** The least time between two looks at the topics of a hold, unless the last step has ended a reconciliation. */
 const LOOK_MS = 250;
@@ -27,6 +29,7 @@ interface Cursors {
   readonly id: string;
   readonly guard: OptionsGuard;
   readonly rows: string;
+  readonly hasLogRestarted: boolean;
   updating(changes: string, condition: string): string;
   checkIncarnation(incarnation: string): void;
 }
@@ -35,7 +38,9 @@ interface Cursor {
   readonly topic: string;
   readonly generation: number;
   readonly goal: number;
-  readonly progress: object | null;
+  readonly revision: number;
+  readonly holder: string | null;
+  readonly progress: Progress | null;
 }
 
 export class StaleRights {
@@ -44,8 +49,10 @@ export class StaleRights {
   readonly #topics: readonly string[];
   /** Those of them that the app has named. */
   readonly #named: readonly string[];
-  /** The named topics for whose first copy this bridge has held the pages. */
-  readonly #copying = new Set<string>();
+  /** The revision of each topic in which this bridge has looked for a first copy, and has held the pages if there was one. */
+  readonly #examined = new Map<string, number>();
+  /** The bridge that had the turn at the last poll. */
+  #holder: string | null = null;
   #lookedMs = -Infinity;
 
   constructor(cursors: Cursors, rulesRead: readonly string[] | undefined) {
@@ -54,13 +61,17 @@ export class StaleRights {
     this.#named = rulesRead ?? [];
   }
 
+  get isHolding(): boolean {
+    return this.#cursors.log.reconciliationHolds().length > 0;
+  }
+
   /** To be called before the log notes a new incarnation. An ordinary restart has lost nothing, and holds nobody. */
   async holdAfterLoss(incarnation: string): Promise<void> {
     const lost: string[] = [];
     for (const topic of this.#topics) if (await mayHaveLost(this.#cursors, topic)) lost.push(topic);
     // Another bridge may have been faster, and what it has written since looks like a loss.
     if (lost.length === 0 || (await this.#cursors.log.incarnation()) === incarnation) return;
-    await this.#hold(lost, [{}], 'Postgres has lost changes');
+    await this.#hold(lost, [], [{}], 'Postgres has lost changes');
   }
 
   /** To be called with each poll, before a step uses it. */
@@ -68,19 +79,40 @@ export class StaleRights {
     const due = cursors.filter((it) => it.generation < it.goal && this.#topics.includes(it.topic));
     if (cursors.some(({ progress }) => progress !== null && MISSED_RECHECKS in progress)) {
       const topics = due.map(({ topic }) => topic);
-      await this.#hold(topics, [{}], 'the log has missed rechecks');
+      await this.#hold(topics, [], [{}], 'the log has missed rechecks');
       await this.#cursors.sql.run(
         bookkeeping(
           this.#cursors.updating(`progress = progress - '${MISSED_RECHECKS}'`, "topic = ''"),
         ),
       );
     }
-    const empty = due
-      .filter((it) => it.generation === 0 && this.#named.includes(it.topic))
-      .map(({ topic }) => topic)
-      .filter((topic) => !this.#copying.has(topic));
-    await this.#hold(empty, [{}], 'the first copy of a topic in `rulesRead`');
-    for (const topic of empty) this.#copying.add(topic);
+    // A bridge of the previous release ends the hold for a topic that it does not know, until it has lost the turn.
+    const { holder } = cursors[0]!;
+    if (this.#holder !== null && holder !== this.#holder) this.#examined.clear();
+    this.#holder = holder;
+    const unexamined = due.filter(({ topic, revision }) => this.#examined.get(topic) !== revision);
+    const named: string[] = [];
+    const others: string[] = [];
+    for (const it of unexamined)
+      if (await this.#lacksFirstCopy(it))
+        (this.#named.includes(it.topic) ? named : others).push(it.topic);
+    await this.#hold(named, others, [{}], 'the first copy of a table');
+    for (const { topic, revision } of unexamined) this.#examined.set(topic, revision);
+  }
+
+  /** A reconciliation reads the audiences in the order of their ids, and a new audience has the highest. */
+  async #lacksFirstCopy({ topic, generation, revision, progress }: Cursor): Promise<boolean> {
+    if (generation === 0) return true;
+    // The bridge that has begun this run has looked before.
+    if (progress?.revision === revision) return false;
+    const [hasNew] = await this.#cursors.sql.run<[boolean]>(
+      bookkeeping(
+        `select exists (
+           select from odradek.audiences where topic = ${literal(topic)} and id > ${progress?.audience ?? 0}
+         )::text as answer`,
+      ),
+    );
+    return hasNew;
   }
 
   /** The change that has come with a recheck may be one that only a reconciliation brings. */
@@ -88,9 +120,11 @@ export class StaleRights {
     if (this.#topics.length === 0) return;
     const { sql, rows } = this.#cursors;
     const [states] = await sql.run<[TopicState[]]>(bookkeeping(topicStates(rows, this.#topics)));
-    const delaying = states.filter((it) => delaysRechecks(it, this.#named.includes(it.topic)));
-    const topics = delaying.map(({ topic }) => topic);
-    await this.#hold(topics, selections, 'a recheck');
+    const waitingOn = (where: 'readers' | 'all'): string[] =>
+      states
+        .filter((it) => whereRechecksWait(it, this.#named.includes(it.topic)) === where)
+        .map(({ topic }) => topic);
+    await this.#hold(waitingOn('all'), waitingOn('readers'), selections, 'a recheck');
   }
 
   /** Makes the next `release` look at once. */
@@ -99,43 +133,59 @@ export class StaleRights {
   }
 
   /**
-   * Ends the hold if its topics are reconciled. It is for the bridge that has the turn, whose `rulesRead` decides: the
-   * release that has begun the hold may have had a topic that nobody reconciles any more.
+   * Ends the holds whose topics are reconciled, if the bridge `name` still has the turn. Its `rulesRead` decides: the
+   * release that has begun a hold may have had a topic that nobody reconciles any more.
    */
-  async release(): Promise<void> {
+  async release(name: string): Promise<void> {
     const { sql, port, log, id, guard, rows } = this.#cursors;
     // A hold that is extended after this line has a higher position, and stays.
-    const hold = log.reconciliationHold();
-    if (hold === undefined || port.clock.monotonicMs() - this.#lookedMs < LOOK_MS) return;
+    const holds = log.reconciliationHolds();
+    if (holds.length === 0 || port.clock.monotonicMs() - this.#lookedMs < LOOK_MS) return;
     this.#lookedMs = port.clock.monotonicMs();
-    const topics = hold.topics.filter((it) => this.#topics.includes(it));
+    const topics = this.#topics.filter((topic) => holds.some((it) => it.topics.includes(topic)));
+    const hasTurn = `exists (select from ${rows} as it where holder = ${literal(name)})`;
     // The states come last, so that they have the requests for these options.
-    const [[hasAsked, incarnation], definitions, states] = await sql.run<
+    const [[mayJudge, incarnation], definitions, states] = await sql.run<
       [[boolean, string], StoredDefinition[], TopicState[]]
     >(
       bookkeeping(
-        `select json_build_array(${IS_COLLECTED}, odradek.incarnation())::text as answer`,
+        // The first round of an incarnation is what asks for the reconciliations.
+        `select json_build_array(${IS_COLLECTED} and ${hasTurn}, odradek.incarnation())::text as answer`,
         `select (${definitionsWhere('true')})::text as answer`,
         topicStates(rows, topics),
       ),
     );
     this.#cursors.checkIncarnation(incarnation);
-    // The first round of an incarnation is what asks for the reconciliations.
-    if (!hasAsked || !states.every(isReconciled)) return;
+    if (!mayJudge) return;
+    const unreconciled = states.filter((it) => !isReconciled(it)).map(({ topic }) => topic);
     // A restore may have taken an audience, which the guard has yet to put back.
-    if (!topics.every((it) => guard.admits(it, definitions))) return;
-    if ((await log.id()) !== id) return;
-    await log.endReconciliationHold(hold.position);
-    port.logger.info('the topics that rules may read are reconciled: pages go on', {
-      topics: hold.topics.join(),
-    });
+    const isAwaited = (topic: string): boolean =>
+      topics.includes(topic) && (unreconciled.includes(topic) || !guard.admits(topic, definitions));
+    const ended = holds.filter((it) => !it.topics.some(isAwaited));
+    if (ended.length === 0 || (await log.id()) !== id || this.#cursors.hasLogRestarted) return;
+    await Promise.all(ended.map((it) => log.endReconciliationHold(it)));
+    for (const hold of ended.filter((it) => !it.isForReaders))
+      port.logger.info('the topics that rules may read are reconciled: pages go on', {
+        topics: hold.topics.join(),
+      });
   }
 
-  async #hold(topics: string[], selections: readonly Selection[], reason: string): Promise<void> {
-    if (topics.length === 0) return;
+  /** Pages wait for `topics` on all servers, and for one of `ofReaders` only where the app's code has read it. */
+  async #hold(
+    topics: readonly string[],
+    ofReaders: readonly string[],
+    selections: readonly Selection[],
+    reason: string,
+  ): Promise<void> {
+    const holds = ofReaders.map((topic): AwaitedTopics => ({
+      topics: [topic],
+      isForReaders: true,
+    }));
+    if (topics.length > 0) holds.push({ topics });
+    if (holds.length === 0) return;
     const { port, log } = this.#cursors;
-    const isNew = log.reconciliationHold() === undefined;
-    await log.holdUntilReconciled(topics, selections);
+    const isNew = topics.length > 0 && log.reconciliationHolds().every((it) => it.isForReaders);
+    await Promise.all(holds.map((it) => log.holdUntilReconciled(it, selections)));
     await Promise.all(selections.map((it) => port.recheck(it)));
     if (isNew)
       port.logger.info('pages wait until the topics that rules may read are reconciled', {

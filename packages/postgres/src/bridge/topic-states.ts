@@ -66,14 +66,18 @@ const isOneOf = (known: readonly string[], reason: string): boolean =>
   known.some((it) => reason.endsWith(it));
 
 /**
- * Whether a recheck has to wait for the topic. It does for each reason that is not listed here. `isNamed` says that `rulesRead`
- * names the topic. By default most topics are read by no rule, so a deploy delays only the rechecks from before its reconciliation.
+ * On which servers a recheck has to wait for the topic. For a reason that is not listed here, that is all. `isNamed` says that `rulesRead`
+ * names the topic. By default most topics are read by no rule, so the reconciliation of a deploy holds only the readers once it has begun.
  */
-export function delaysRechecks(state: TopicState, isNamed: boolean): boolean {
+export function whereRechecksWait(
+  state: TopicState,
+  isNamed: boolean,
+): 'nowhere' | 'readers' | 'all' {
   const { requests, hasBegun, reasons, isInterrupted } = state;
-  if (isInterrupted || requests <= 0) return isInterrupted;
+  if (isInterrupted) return 'all';
+  if (requests <= 0) return 'nowhere';
   // Each request replaces the reason of the one before.
-  if (requests === 1 && isOneOf(REASONS_OF_CHECKS, reasons[0]!)) return false;
+  if (requests === 1 && isOneOf(REASONS_OF_CHECKS, reasons[0]!)) return 'nowhere';
   const harmless = [...REASONS_OF_CHECKS, ...REASONS_OF_DEPLOYS];
-  return isNamed || !hasBegun || !reasons.every((it) => isOneOf(harmless, it));
+  return isNamed || !hasBegun || !reasons.every((it) => isOneOf(harmless, it)) ? 'all' : 'readers';
 }

@@ -8,6 +8,7 @@ import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping, isLockTimeout } from './connection.ts';
 import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
+import { EarlyHold } from './early-hold.ts';
 import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
 import { Rotation } from './rotation.ts';
@@ -25,6 +26,7 @@ const LOCKED_MS_MAX = 3000;
 export class Worker {
   readonly sql: ReservedConnection;
   readonly metrics: BridgeMetrics;
+  readonly earlyHold: EarlyHold;
   /** Those of the last registration. */
   cursors: Cursors | undefined;
   readonly #port: BridgePort;
@@ -56,6 +58,7 @@ export class Worker {
     const guard = new OptionsGuard(this.#app.declarations, port);
     this.#memory = { rulesRead, guard };
     this.#app.addServer(port);
+    this.earlyHold = new EarlyHold(port, this.#app.declarations, rulesRead);
     this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
   }
 
@@ -123,10 +126,11 @@ export class Worker {
     for (let [last, sinceMs] = ['', 0]; !signal.aborted;) {
       this.#ready!.retry();
       const polled = await cursors.poll();
+      this.earlyHold.end();
       if (this.#hasTurn(polled)) return;
       onHealthy();
       // A bridge can die between its last reconciliation and the end of the hold.
-      const work = this.#workOf(polled) || (cursors.log.reconciliationHold() ? 'hold' : '');
+      const work = this.#workOf(polled) || (cursors.staleRights.isHolding ? 'hold' : '');
       if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
       if (
         this.#nowMs() - sinceMs >= STALL_MS ||
@@ -150,7 +154,7 @@ export class Worker {
       this.#ready!.retry();
       if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
-      const isHolding = cursors.log.reconciliationHold() !== undefined;
+      const { isHolding } = cursors.staleRights;
       if (isWatching || snapshot !== idle || cursors.hasLogRestarted || isHolding) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);
         if (!this.#hasTurn(polled)) return;
@@ -160,7 +164,7 @@ export class Worker {
         if (isIdle && hasAllTopics) idle = snapshot;
         if (!isIdle) busyMs = this.#nowMs();
         const hasMore = await this.step((skipsLocked) => rotation.run(polled, skipsLocked));
-        await cursors.staleRights.release();
+        await cursors.staleRights.release(this.#name);
         onHealthy();
         // After work comes the usual pause, in which the commits of a busy database gather for one round.
         isWatching = isIdle && this.#mayWatch(busyMs);

@@ -77,6 +77,7 @@ export function createServices(
   const holds = new Holds({
     ...{ clock, warnings, recheck },
     logs: () => logs,
+    topics: [...app.topics.keys()],
     isFollowed: (source) => services.followedRows.mayFollow(source),
     channel: isAlone ? undefined : channel,
   });
@@ -100,6 +101,7 @@ export function createServices(
     mayDeliver: () => !hasReaders() || rechecks.mayDeliver(),
     onGap() {
       quotas?.doubtAll();
+      if (services.followedRows.mayExist) holds.reopen();
       onGap();
     },
     hasQuotas: hasQuotas(app),

@@ -45,7 +45,12 @@ export function fakeServices(appFields: object = {}): FakeServices {
     clock,
     random: seededRandom(1),
     ruleCalls: new RuleCalls(app.limits, clock, new Counters([], clock)),
-    holds: { covers: () => false, whenFree: () => Promise.resolve(true) },
+    holds: {
+      exist: false,
+      readCount: 0,
+      covers: () => false,
+      whenFree: () => Promise.resolve(true),
+    },
     refusalGuard: new RefusalGuard({ clock }),
     warnings: { warn: (message, fields) => void warned.push({ message, ...fields }) },
     warned,

@@ -27,6 +27,7 @@ import { inspectorOf } from './operators/data/inspector.ts';
 import { QuestionDesk } from './operators/question-desk.ts';
 import { Pages } from './connections/pages.ts';
 import type { ControlChannel } from './log/control-channel.ts';
+import { hasLogIds } from './log/log-id.ts';
 import type { RareWarnings } from './rare-warnings.ts';
 import type { Services } from './services.ts';
 import { Streams } from './streams/streams.ts';
@@ -170,7 +171,7 @@ async function openParts(
   if (shares) await shares.open(topics.find(({ name }) => name === sharesTopicOf(app.name))!);
   await handlers.open();
   await channel.changes.until(() => channel.confirmed.number >= first);
-  if (services.followedRows.mayExist) await services.holds.open();
+  if (services.followedRows.mayExist || hasLogIds(logs)) await services.holds.open();
 }
 
 function spaceOf(

@@ -2,8 +2,9 @@
 import { topic } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
-import type { FollowedDatabase } from '@odradek/rooms/bridges';
+import type { FollowedDatabase, ReconciliationHold } from '@odradek/rooms/bridges';
 import { describe, expect, it } from 'vitest';
+import { backUp } from '../testing/backups.ts';
 import { hostJobs } from '../testing/host-jobs.ts';
 import { WirePage } from '../testing/wire-page.ts';
 import { RoomsWorld } from './rooms-world.ts';
@@ -13,9 +14,16 @@ const MINUTE_MS = 60_000;
 const members = topic<string, number>('members', { keep: 'latest' });
 const news = topic<string, number>('news', { keep: 'forever' });
 
-async function start(sharesPartitions: boolean, reader: 'rule' | 'authenticate' = 'rule') {
-  const isMember = async (id: string): Promise<boolean> =>
-    (await world.servers[2]!.server!.room('users').get(members, id)) !== undefined;
+async function start(
+  sharesPartitions: boolean,
+  reader: 'rule' | 'authenticate' = 'rule',
+  readAt = [2],
+) {
+  // All servers have the same app, which cannot tell which of them asks.
+  async function isMember(id: string): Promise<boolean> {
+    const reads = readAt.map((at) => world.servers[at]!.server!.room('users').get(members, id));
+    return !(await Promise.all(reads)).includes(undefined);
+  }
   const app = defineApp({
     topics: [members, news],
     authenticate: async (_, { token }) => ({
@@ -118,14 +126,14 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
         reader,
       );
       const log = port.logOf('db');
-      async function hold(topic: string, user: string): Promise<number> {
-        await world.result(log.holdUntilReconciled([topic], [{ user }]));
+      async function hold(topic: string, user: string): Promise<ReconciliationHold> {
+        await world.result(log.holdUntilReconciled({ topics: [topic] }, [{ user }]));
         await world.result(port.recheck({ user }));
-        return log.reconciliationHold()!.position;
+        return log.reconciliationHolds()[0]!;
       }
       const first = await hold('members', 'ann');
       const second = await hold('news', 'bob');
-      expect(log.reconciliationHold()!.topics).toEqual(['members', 'news']);
+      expect(second.topics).toEqual(['members', 'news']);
       await restartSecond();
       const pages = [await open('ann'), await open('bob')];
       await world.result(holding(async () => {}));
@@ -139,6 +147,31 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
       expect(pages.map((it) => it.state())).toEqual(['denied after 0', 'has 1']);
       await restartSecond();
       expect((await open('bob')).state()).toBe('has 1');
+    },
+  );
+
+  it.each(['rule', 'authenticate'] as const)(
+    'a hold for readers counts only for a topic that the %s reads, from its first read on',
+    async (reader) => {
+      const { world, port, open, holding, removeAnn, restartSecond } = await start(
+        hasPeers,
+        reader,
+        [0, 1, 2],
+      );
+      const log = port.logOf('db');
+      for (const name of ['members', 'news'])
+        await world.result(log.holdUntilReconciled({ topics: [name], isForReaders: true }, [{}]));
+      await world.result(holding(async () => {}));
+      await restartSecond();
+      const pages = [await open('ann'), await open('bob')];
+      await world.wait(2 * MINUTE_MS);
+      expect(pages.map((it) => it.state())).toEqual(['has 0', 'has 0']);
+      await world.result(removeAnn());
+      const hold = log.reconciliationHolds().find(({ topics }) => topics[0] === 'members');
+      await world.result(log.endReconciliationHold(hold!));
+      await world.wait(MINUTE_MS);
+      expect(pages.map((it) => it.state())).toEqual(['denied after 0', 'has 1']);
+      expect(log.reconciliationHolds()).toMatchObject([{ topics: ['news'] }]);
     },
   );
 
@@ -163,6 +196,42 @@ it('ends the hold of a failed step when no server has a bridge any more', async 
   expect(bob.state()).toBe('has 0');
   await world.wait(4 * MINUTE_MS);
   expect(bob.state()).toBe('has 1');
+});
+
+describe('after a restore of the log', () => {
+  async function startRestored() {
+    const started = await start(false);
+    const { world, port, holding } = started;
+    await world.result(port.logOf('db').id());
+    await world.result(holding(async () => {}));
+    const restore = await backUp(world, { isNoted: true });
+    await restore();
+    return started;
+  }
+
+  it('pages wait for a bridge, and not again after a restart', async () => {
+    const { world, database, open, restartSecond } = await startRestored();
+    const port = world.servers[0]!.server!.bridgePort();
+    await world.result(port.protectRows(database));
+    const bob = await open('bob');
+    await world.wait(10 * MINUTE_MS);
+    expect(bob.state()).toBe('has 0');
+    const log = port.logOf('db');
+    await world.result(log.endReconciliationHold(log.reconciliationHolds()[0]!));
+    await world.wait(MINUTE_MS);
+    expect(bob.state()).toBe('has 1');
+    await restartSecond();
+    expect((await open('bob')).state()).toBe('has 1');
+  });
+
+  it('pages go on when the app turns out to have no bridge any more', async () => {
+    const { world, open } = await startRestored();
+    const bob = await open('bob');
+    await world.wait(4 * MINUTE_MS);
+    expect(bob.state()).toBe('has 0');
+    await world.wait(3.5 * MINUTE_MS);
+    expect(bob.state()).toBe('has 1');
+  });
 });
 
 it('protects the rows of tables until no server has had a bridge for five minutes', async () => {

@@ -7,9 +7,10 @@ import type { Unmended } from '../log/database-losses.ts';
 import type { FollowedDatabase } from '../log/followed-rows.ts';
 import type { FoundLoss } from '../log/lost-calls.ts';
 import type { RecheckOptions } from '../rechecks/api.ts';
+import type { AwaitedTopics, ReconciliationHold } from '../rechecks/holds.ts';
 import type { MaybePromise } from '../waiting.ts';
 
-export type { OutsideChange };
+export type { AwaitedTopics, OutsideChange, ReconciliationHold };
 
 /** How far a room had come when a write ended. Another bridge may have been ahead. */
 export interface Witness {
@@ -64,18 +65,14 @@ export interface SourceLog {
   endSilentHold(): Promise<void>;
   /**
    * Holds these users and rooms until `endReconciliationHold`, or until no server has a bridge. A `recheck` of each selection has to
-   * follow. If there is such a hold already, this adds to its topics and selections, and gives it a higher position.
+   * follow. If there is such a hold already, this adds to its topics and selections, and gives it a higher position. Each topic has a hold
+   * for readers of its own.
    */
-  holdUntilReconciled(
-    topics: readonly string[],
-    selections: readonly RecheckOptions[],
-  ): Promise<void>;
-  /** That hold, as far as this server knows. */
-  reconciliationHold():
-    | { readonly position: number; readonly topics: readonly string[] }
-    | undefined;
+  holdUntilReconciled(awaited: AwaitedTopics, selections: readonly RecheckOptions[]): Promise<void>;
+  /** These holds, as far as this server knows. It begins one itself, for all topics, when it finds that its log was restored. */
+  reconciliationHolds(): readonly ReconciliationHold[];
   /** It does nothing if the hold has a higher position by now. */
-  endReconciliationHold(position: number): Promise<void>;
+  endReconciliationHold(hold: ReconciliationHold): Promise<void>;
   /** Replaces a text that the log keeps for this database by what `next` makes of it. Undefined leaves it as it is. */
   changeNote(name: string, next: (stored: string | undefined) => string | undefined): Promise<void>;
   /**
@@ -118,6 +115,10 @@ export interface BridgePort {
   readonly logger: Logger;
   /** `source` is made of letters, digits and hyphens. */
   logOf(source: string): SourceLog;
+  /** The ids of the databases that a bridge of this log has reached. */
+  sources(): Promise<string[]>;
+  /** This server asks no read rule until the result is called. The rights that it has granted stay. */
+  holdLocally(awaited: AwaitedTopics): () => void;
   /** A change to a topic of the app as `write` takes it, or the reason why it can never be written. Fails in an outage. */
   validate(
     room: string,

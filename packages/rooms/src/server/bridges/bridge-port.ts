@@ -1,6 +1,7 @@
 /** Puts together what a room server offers to the bridges from databases. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { answerAboutOrphans } from '../admission/outside-orphans.ts';
+import { readLogIds } from '../log/log-id.ts';
 import type { Services } from '../services.ts';
 import type { BridgePort } from './api.ts';
 import { sourceOf } from './chunks.ts';
@@ -18,7 +19,7 @@ export interface Bridges {
 }
 
 export function bridgesOf(services: Services, host: Host): Bridges {
-  const { app, clock, random, logger, presence } = services;
+  const { app, clock, random, logger, presence, logs, holds } = services;
   const { recheck, serving } = host;
   const { logOf, restarts } = sourceLogs(services, serving);
   answerAboutOrphans(services);
@@ -29,6 +30,12 @@ export function bridgesOf(services: Services, host: Host): Bridges {
       ...{ app, clock, random, logger, recheck, restarts },
       // `sourceOf` throws for an invalid id.
       logOf: (source) => logOf(sourceOf(source).id),
+      async sources() {
+        await serving;
+        const ids = await logs.state.partition.whenSynced(() => readLogIds(logs));
+        return ids.map(({ key }) => key!);
+      },
+      holdLocally: (awaited) => holds.locally(awaited),
       validate: (room, topic, change) => validateChange(services, room, topic, change),
       protectRows: (database) => services.followedRows.follow(database, serving),
       mayHaveReaders: () => host.hasReaders() || presence.hasPeers,

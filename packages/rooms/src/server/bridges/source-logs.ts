@@ -239,7 +239,7 @@ function stateOf(
   | 'whileHolding'
   | 'endSilentHold'
   | 'holdUntilReconciled'
-  | 'reconciliationHold'
+  | 'reconciliationHolds'
   | 'endReconciliationHold'
   | 'incarnation'
   | 'changeNote'
@@ -251,10 +251,10 @@ function stateOf(
     whileHolding: (position, selections, work) =>
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
-    holdUntilReconciled: (topics, selections) =>
-      ready.then(() => holds.untilReconciled(source, topics, selections)),
-    reconciliationHold: () => holds.ofReconciliation(source),
-    endReconciliationHold: (position) => holds.endReconciliation(source, position),
+    holdUntilReconciled: (awaited, selections) =>
+      ready.then(async () => void (await holds.untilReconciled(source, awaited, selections))),
+    reconciliationHolds: () => holds.ofReconciliations(source),
+    endReconciliationHold: (hold) => holds.endReconciliation(source, hold),
     incarnation: () => ready.then(async () => (await notesOf(logs)).get(source)?.incarnation),
     noteIncarnation: (incarnation, findLoss) =>
       ready.then(() => noteIncarnation(logs, clock, source, incarnation, findLoss)),

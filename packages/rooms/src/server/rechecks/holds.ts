@@ -5,7 +5,8 @@
  * order, so a rule that is asked in between would still grant the right. A *hold* names the users and rooms whose read rules
  * wait, and a page gets nothing of a room while its rule is being asked.
  *
- * A database can also have a hold that lasts until some topics are reconciled, which may take several bridges.
+ * A database can also have holds that last until some topics are reconciled, which may take several bridges. If nobody has said
+ * that rules read such a topic, its hold is *for readers*: it counts only on the servers through which the app's code has read it.
  *
  * Running servers learn of a hold from the control topic. It is also a row of the state topic, for those that start meanwhile.
  */
@@ -18,6 +19,7 @@ import { readRows } from '../log/room-rows.ts';
 import type { RareWarnings } from '../rare-warnings.ts';
 import { Changes } from '../waiting.ts';
 import type { RecheckOptions } from './api.ts';
+import { lastRestoreOf } from './restored-sources.ts';
 
 /** A room of the state topic that no page can name. Its rows are the holds, by source. */
 const ROOM = '\u0000holds';
@@ -29,14 +31,27 @@ const OF_RECONCILIATION = '/reconciliation';
 /** If such a hold gets more, it selects everybody. */
 const SELECTIONS_MAX = 1000;
 
-/** A database has one at a time. A later one includes the selections of an earlier one that has not ended. */
-export interface Hold {
+const DROPPED_BRIDGE =
+  'If the app has no bridge any more, they go on when the servers have run for about six minutes';
+
+/** What a hold for a reconciliation waits for. */
+export interface AwaitedTopics {
+  readonly topics: readonly string[];
+  /** Such a hold has a single topic, unless it is local. */
+  readonly isForReaders?: boolean | undefined;
+}
+
+export interface ReconciliationHold extends AwaitedTopics {
+  readonly position: number;
+}
+
+/** A source has one at a time. A later one includes the selections of an earlier one that has not ended. */
+export interface Hold extends Partial<AwaitedTopics> {
+  /** The id of its database, which a slash and the kind of the hold may follow. */
   readonly source: string;
   /** That of its last recheck in the database. In a hold for a reconciliation it only orders the changes of the hold. */
   readonly position: number;
   readonly selections: readonly RecheckOptions[];
-  /** The topics whose reconciliation it waits for. */
-  readonly topics?: readonly string[] | undefined;
 }
 
 /** Without selections, it ends the source's hold up to this position. */
@@ -51,6 +66,8 @@ export interface HoldsParts {
   readonly clock: Clock;
   readonly warnings: RareWarnings;
   readonly logs: () => RoomLogs;
+  /** Those of the app. */
+  readonly topics: readonly string[];
   /** Undefined for the only server of an app. */
   readonly channel: ControlChannel | undefined;
   readonly recheck: (selection: RecheckOptions) => void;
@@ -62,6 +79,11 @@ const selects = ({ user, room }: RecheckOptions, userId: string, name: string): 
   (user ?? userId) === userId && (room ?? name) === name;
 
 const positionIn = (stored: string): number => (JSON.parse(stored) as Hold).position;
+
+const databaseOf = (source: string): string => source.split('/')[0]!;
+
+const sourceFor = (database: string, { topics, isForReaders }: AwaitedTopics): string =>
+  `${database}${isForReaders ? `/${topics[0]}` : ''}${OF_RECONCILIATION}`;
 
 function withoutRepetitions(selections: readonly RecheckOptions[]): RecheckOptions[] {
   const distinct = new Map(selections.map((it) => [JSON.stringify([it.user, it.room]), it]));
@@ -76,6 +98,10 @@ export class Holds {
   readonly #holds = new Map<string, OpenHold>();
   /** The last notice of each source that has not been sent. */
   readonly #unsent = new Map<string, Notice>();
+  /** These select everybody, and no other server knows of them. */
+  readonly #local = new Set<Partial<AwaitedTopics>>();
+  /** The topics that the app's code has read through this server. Nothing tells for certain whether that was for a rule. */
+  readonly #read = new Set<string>();
 
   /** It has to join the channel before the rechecks do, so that a hold is in force when the recheck beside it arrives. */
   constructor(parts: HoldsParts) {
@@ -98,11 +124,27 @@ export class Holds {
     });
   }
 
-  /** Takes up the holds that have begun before this server read the control topic. */
+  /** Takes up the holds that have begun before this server read the control topic, and begins those that a restore needs. */
   async open(): Promise<void> {
-    const { partition } = this.#parts.logs().state;
+    const { logs, topics, warnings, isFollowed } = this.#parts;
+    const { partition } = logs().state;
+    const { restoredMs, databases } = await lastRestoreOf(logs(), isFollowed, warnings);
+    for (const database of databases)
+      if (await this.untilReconciled(database, { topics }, [{}], restoredMs))
+        warnings.warn(
+          `the log was restored, so pages wait until a bridge has compared it with its database. ${DROPPED_BRIDGE}`,
+          { source: database },
+        );
     for (const { value } of await partition.whenSynced(() => readRows(partition, ROOM)))
       this.#receive(JSON.parse(utf8Decode(value!)) as Notice);
+  }
+
+  /** For a running server that reads its log anew, perhaps after a restore. */
+  reopen(): void {
+    const end = this.locally({});
+    this.open()
+      .catch((error: unknown) => this.#warnOfUnread(error))
+      .then(end);
   }
 
   #warnOfUnread(error: unknown): void {
@@ -116,10 +158,39 @@ export class Holds {
   }
 
   covers(userId: string, room: string): boolean {
-    if (this.#holds.size === 0) return false;
-    return [...this.#holds.values()].some(({ selections }) =>
-      selections.some((it) => selects(it, userId, room)),
+    if (!this.exist) return false;
+    return (
+      [...this.#local].some((hold) => this.#counts(hold)) ||
+      [...this.#holds.values()].some(
+        (hold) => this.#counts(hold) && hold.selections.some((it) => selects(it, userId, room)),
+      )
     );
+  }
+
+  get exist(): boolean {
+    return this.#holds.size > 0 || this.#local.size > 0;
+  }
+
+  get readCount(): number {
+    return this.#read.size;
+  }
+
+  /** To be called before the app's code reads a topic. */
+  noteRead(topic: string): void {
+    this.#read.add(topic);
+  }
+
+  #counts({ topics = [], isForReaders }: Partial<AwaitedTopics>): boolean {
+    return !isForReaders || topics.some((it) => this.#read.has(it));
+  }
+
+  /** As `BridgePort.holdLocally`. */
+  locally(awaited: Partial<AwaitedTopics>): () => void {
+    const hold = { ...awaited };
+    this.#local.add(hold);
+    return () => {
+      if (this.#local.delete(hold)) this.#changes.notify();
+    };
   }
 
   whenFree(userId: string, room: string, timeoutMs: number): Promise<boolean> {
@@ -143,39 +214,50 @@ export class Holds {
     if (hold?.isSilent) await this.#end(hold);
   }
 
-  /** As `SourceLog.holdUntilReconciled`. */
+  /**
+   * As `SourceLog.holdUntilReconciled`. With `causeMs`, it does nothing if such a hold has begun since that time, which makes a
+   * restore hold pages only once. Resolves with whether it has done something.
+   */
   async untilReconciled(
     database: string,
-    topics: readonly string[],
+    awaited: AwaitedTopics,
     selections: readonly RecheckOptions[],
-  ): Promise<void> {
+    causeMs?: number,
+  ): Promise<boolean> {
     const { clock, logs } = this.#parts;
-    const source = database + OF_RECONCILIATION;
+    const { topics, isForReaders } = awaited;
+    const source = sourceFor(database, awaited);
     let hold: Hold | undefined;
     await logs().changeState(ROOM, source, (text) => {
       const stored = JSON.parse(text ?? '{}') as Partial<Hold>;
+      const last = stored.position ?? 0;
+      hold = undefined;
+      if (causeMs !== undefined && last >= causeMs) return undefined;
       // A restore of the log can take the row back, while a running server remembers a later one.
-      const position = Math.max((stored.position ?? 0) + 1, Math.floor(clock.wallTimeMs()));
+      const position = Math.max(last + 1, Math.floor(clock.wallTimeMs()), causeMs ?? 0);
       hold = {
         source,
         position,
         selections: withoutRepetitions([...(stored.selections ?? []), ...selections]),
         topics: [...new Set([...(stored.topics ?? []), ...topics])],
+        ...(isForReaders && { isForReaders }),
       };
       return JSON.stringify(hold);
     });
-    this.#send(hold!);
+    if (hold !== undefined) this.#send(hold);
+    return hold !== undefined;
   }
 
-  /** As `SourceLog.reconciliationHold`. */
-  ofReconciliation(database: string): { position: number; topics: readonly string[] } | undefined {
-    const hold = this.#holds.get(database + OF_RECONCILIATION);
-    return hold && { position: hold.position, topics: hold.topics ?? [] };
+  /** As `SourceLog.reconciliationHolds`. */
+  ofReconciliations(database: string): ReconciliationHold[] {
+    return [...this.#holds.values()].flatMap(({ source, position, topics, isForReaders }) =>
+      topics && databaseOf(source) === database ? { position, topics, isForReaders } : [],
+    );
   }
 
   /** As `SourceLog.endReconciliationHold`. */
-  endReconciliation(database: string, position: number): Promise<void> {
-    return this.#end({ source: database + OF_RECONCILIATION, position });
+  endReconciliation(database: string, hold: ReconciliationHold): Promise<void> {
+    return this.#end({ source: sourceFor(database, hold), position: hold.position });
   }
 
   async #whileRenewing(hold: Hold, work: () => Promise<void>): Promise<void> {
@@ -206,7 +288,7 @@ export class Holds {
     channel.send();
   }
 
-  #receive({ source, position, selections, topics }: Notice): void {
+  #receive({ source, position, selections, topics, isForReaders }: Notice): void {
     const { clock, recheck } = this.#parts;
     const earlier = this.#holds.get(source);
     if (this.#changes.isClosed || (earlier !== undefined && earlier.position > position)) return;
@@ -214,11 +296,13 @@ export class Holds {
     if (selections === undefined) this.#holds.delete(source);
     else {
       const silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
-      this.#holds.set(source, { source, position, selections, topics, silence, isSilent: false });
+      const hold = { source, position, selections, topics, isForReaders };
+      this.#holds.set(source, { ...hold, silence, isSilent: false });
       if (earlier?.position === position) return;
     }
     // `authenticate` is not held, so its answers of the meantime must not count. A hold that only grows still has them all.
-    if (topics === undefined) for (const selection of earlier?.selections ?? []) recheck(selection);
+    if (topics === undefined && earlier !== undefined && this.#counts(earlier))
+      for (const selection of earlier.selections) recheck(selection);
     this.#changes.notify();
   }
 
@@ -229,7 +313,7 @@ export class Holds {
     hold.isSilent = true;
     hold.silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
     try {
-      if (!isFollowed(source.replace(OF_RECONCILIATION, ''))) return await this.#end(hold);
+      if (!isFollowed(databaseOf(source))) return await this.#end(hold);
       // This server may have missed the notice of its end.
       const { partition } = logs().state;
       const row = await partition.whenSynced(() => partition.row(ROOM, source));
@@ -242,9 +326,9 @@ export class Holds {
         warnings.warn('a bridge has stopped within a recheck: the selected pages wait for one', {
           source,
         });
-      else
+      else if (this.#counts(hold))
         warnings.warn(
-          'pages wait until a bridge has reconciled topics that rules may read: see `bridge.status()`, and leave a topic that no rule reads out of `rulesRead`',
+          `pages wait until a bridge has reconciled topics that rules may read: see \`bridge.status()\`, and leave a topic that no rule reads out of \`rulesRead\`. ${DROPPED_BRIDGE}`,
           { source, topics: hold.topics.join() },
         );
     } catch (error) {

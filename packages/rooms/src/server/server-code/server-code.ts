@@ -58,6 +58,7 @@ export function serverCodeOf(
         const { name } = topicOf(services, topic);
         if (!services.app.topics.has(name))
           throw new RangeError(`${name} is a table: list the rooms of its topic`);
+        services.holds.noteRead(name);
         await ready;
         return listRooms(name, after, count);
       }),

@@ -188,7 +188,7 @@ export class TrustedRoom implements ServerRoom {
       topic: storingTopicOf(topic).name,
       key: checkedKey(topic, key),
     };
-    await this.#parts.ready;
+    await this.#beforeRead(topic);
     const row = user
       ? (await this.#parts.owner.select(this.#requestOf(topic, { key, user }, Infinity))).rows[0]
       : await this.#parts.owner.get(request);
@@ -271,7 +271,7 @@ export class TrustedRoom implements ServerRoom {
     checkLast(last);
     if (before === null || Number.isNaN(Number(before)))
       throw new RangeError('`before` must be the offset of a record');
-    await this.#parts.ready;
+    await this.#beforeRead(topic);
     const decode = (records: readonly RoomRecord[]): Promise<ServerRecord<V>[]> =>
       this.#decoded(topic, records, onUnfit);
     const request = { room: this.name, topic: topic.name, last, before };
@@ -325,7 +325,7 @@ export class TrustedRoom implements ServerRoom {
     const request = this.#requestOf(table, own, Infinity);
     const plan = planFor(request.selection);
     const branches = plan && this.#branchesOf(plan);
-    await this.#parts.ready;
+    await this.#beforeRead(table);
     const { owner } = this.#parts;
     const decode = (of: AnyTopic, rows: readonly RoomRecord[]): Promise<ServerRecord<unknown>[]> =>
       this.#decoded(topicOf(this.#services, of), rows, undefined);
@@ -355,8 +355,9 @@ export class TrustedRoom implements ServerRoom {
   }
 
   async count(of: { readonly name: string } | string, options: object = {}): Promise<number> {
-    const request = this.#requestOf(topicOf(this.#services, of), options, 0);
-    await this.#parts.ready;
+    const table = topicOf(this.#services, of);
+    const request = this.#requestOf(table, options, 0);
+    await this.#beforeRead(table);
     return (await this.#parts.owner.select(request)).count;
   }
 
@@ -371,10 +372,16 @@ export class TrustedRoom implements ServerRoom {
     const user = userIn(options);
     const { selection, mismatch } = checkedTotalsOf(table, asked);
     if (mismatch !== undefined) throw new RangeError(mismatch);
-    await this.#parts.ready;
+    await this.#beforeRead(table);
     const place = { room: this.name, topic: table.name, shape: shapeOf(table) };
     const { groups } = await this.#parts.owner.select({ ...place, selection, user });
     return groupsOf(selection.grouping!, groups!);
+  }
+
+  /** For each read that a rule could make (rechecks/holds.ts). */
+  #beforeRead(topic: AnyTopic): Promise<void> {
+    this.#services.holds.noteRead(storingTopicOf(topic).name);
+    return this.#parts.ready;
   }
 
   /** `usualLimit` is 0 for a count. */

@@ -21,6 +21,9 @@ const isRefusedUser = (found: Found): boolean =>
 
 /** Tells whose read rules have to wait for a bridge (rechecks/holds.ts). */
 export interface RuleHolds {
+  readonly exist: boolean;
+  /** Increases when the app's code first reads a topic, which can make a hold count. */
+  readonly readCount: number;
   covers(userId: string, room: string): boolean;
   /** Resolves with false after `timeoutMs`. */
   whenFree(userId: string, room: string, timeoutMs: number): Promise<boolean>;
@@ -86,19 +89,25 @@ export function whyUnreadable(
   const rules = caller.services.app.rulesOf(room);
   if (rules === undefined) return caller.services.explainUnmatched?.(room) ?? MAY_NOT_READ;
   const { read: rule, params: subject } = rules;
-  return andThen(asking.user(), caller, (_, user) =>
-    caller.services.holds.covers(user.id, room)
-      ? afterHold(caller, asking, user.id, room)
-      : whyRefused(caller, {
-          kind: 'read',
-          rule,
-          about: room,
-          user,
-          subject,
-          room,
-          usualReason: MAY_NOT_READ,
-        }),
-  );
+  return andThen(asking.user(), caller, (_, user) => {
+    const { holds } = caller.services;
+    if (holds.covers(user.id, room)) return afterHold(caller, asking, user.id, room);
+    const { readCount } = holds;
+    const answer = whyRefused(caller, {
+      kind: 'read',
+      rule,
+      about: room,
+      user,
+      subject,
+      room,
+      usualReason: MAY_NOT_READ,
+    });
+    if (!(answer instanceof Promise && holds.exist)) return answer;
+    // This call may have been the first to read a topic that is not reconciled.
+    return answer.then((reason) =>
+      holds.readCount === readCount ? reason : whyUnreadable(caller, asking, room),
+    );
+  });
 }
 
 /** It waits only as long as for a rule, because a write that waits can have the turn that the bridge needs. */
