@@ -4,6 +4,7 @@ import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek
 import { literal } from '../pool.ts';
 import { REFUSE_COPY, REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { changingCursors, cursorOf, cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
+import { reasonInSql, type Reason } from '../schema/reasons.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import { NOW_MS } from '../tables/calls.ts';
 import type { Reconciliation } from './api.ts';
@@ -21,7 +22,7 @@ import { watching } from './watch.ts';
 export const RECHECKS = '';
 
 /** A run with this reason alerts nobody: with an expression such as `now()`, each run finds differences. */
-export const ALERTED = 'another log has found differences';
+export const ALERTED: Reason = 'another log has found differences';
 
 /** A statement whose answer is for `Cursors.checkIncarnation`. */
 export const READING_INCARNATION = 'select to_json(odradek.incarnation())::text as answer';
@@ -172,7 +173,7 @@ export class Cursors {
            and exists (select from ${cursorOf(literal(this.id), "''")} as it where it.report is null)`,
         ),
         `insert into odradek.cursors (log, topic, position, reason, progress)
-         select ${literal(this.id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), 'the log is new',
+         select ${literal(this.id)}, name, coalesce((select max(position) from ${cursorsOfTopic('name')} as it), 0), ${reasonInSql('the log is new')},
            case when name = '' and exists ${cursorsOfTopic("''")} then ${MARK_OF_MISSED} end
          from unnest(${texts(this.topics.toSorted())}) as name
          where not exists ${cursorOf(literal(this.id), 'name')} on conflict do nothing`,
@@ -231,7 +232,7 @@ export class Cursors {
     );
   }
 
-  requesting(reason: string, condition?: string): string {
+  requesting(reason: Reason, condition?: string): string {
     return this.updating(`requests = requests + 1, reason = ${literal(reason)}`, condition);
   }
 
@@ -380,7 +381,7 @@ export class Cursors {
       await this.sql.run(
         bookkeeping(
           `insert into odradek.cursors (log, topic, position, keeps, reason, progress)
-           select ${literal(id)}, topic, position, keeps, 'the log may have been restored', case when topic = '' then ${MARK_OF_MISSED} end
+           select ${literal(id)}, topic, position, keeps, ${reasonInSql('the log may have been restored')}, case when topic = '' then ${MARK_OF_MISSED} end
            from ${this.rows} as it where not exists ${cursorOf(literal(id), 'it.topic')} order by topic on conflict do nothing`,
         ),
       );

@@ -1,5 +1,6 @@
 /** Runs the reconciliations that are due, stores their progress, and logs it. */
 import { literal } from '../pool.ts';
+import { reasonIn, type Reason } from '../schema/reasons.ts';
 import { TABLE_REPLACED } from '../tables/fingerprint.ts';
 import type { Reconciliation } from './api.ts';
 import { bookkeeping, json } from './connection.ts';
@@ -9,7 +10,7 @@ import { Reconciler } from './reconciler.ts';
 
 const REPORT_MS = 10_000;
 /** A restore gives these reasons in any order, and a cursor has only the last. */
-const SIGNS_OF_RESTORE = [
+const SIGNS_OF_RESTORE: readonly Reason[] = [
   'Postgres was restarted or restored',
   'the log was ahead of Postgres',
   TABLE_REPLACED,
@@ -78,7 +79,7 @@ export class Reconciliations {
   }
 
   #warnOfRestore({ topic, reason, generation }: Cursor): void {
-    if (generation > 0 && SIGNS_OF_RESTORE.some((it) => reason.endsWith(it)))
+    if (generation > 0 && SIGNS_OF_RESTORE.some((it) => it === reasonIn(reason)))
       this.#cursors.port.logger.warn(
         'rooms differ from their tables. If only Postgres was restored, the accepted mutations since its backup are lost, and pages report theirs as refused: see docs/operating/postgres.md',
         { topic, reason },

@@ -1,35 +1,7 @@
 /** Tells which topics may lack a committed change that is not in the outbox, and that only a reconciliation can bring. */
 import { COLLECTOR_ROW } from '../schema/newest.ts';
-import { BY_MIGRATION } from '../tables/audience.ts';
-import { ONLY_INDEXES } from '../tables/fingerprint.ts';
+import { kindOf } from '../schema/reasons.ts';
 import { texts } from './connection.ts';
-
-/** Such a reconciliation only makes sure. A restart that has lost something is found in losses.ts. */
-const REASONS_OF_CHECKS: readonly string[] = [
-  'Postgres was restarted or restored',
-  'it was asked for',
-  'a copy was asked for',
-  'the log has changed',
-  'rejected rows may fit now',
-  'rows of format 1 have to be protected',
-];
-
-/** Changes can be dropped before such a reconciliation begins, but the later ones flow as usual. */
-const REASONS_OF_DEPLOYS: readonly string[] = [
-  'the log is new',
-  'the first copy',
-  'the options have changed',
-  'the options were disputed',
-  'the app has other options',
-  'it is no longer followed',
-  'columns have changed',
-  'partitions have changed',
-  'a view has changed',
-  'a type has changed',
-  'a function has changed',
-  ONLY_INDEXES,
-  BY_MIGRATION,
-];
 
 export interface TopicState {
   readonly topic: string;
@@ -62,11 +34,8 @@ export const topicStates = (cursors: string, topics: readonly string[]): string 
 export const isReconciled = ({ requests, isInterrupted }: TopicState): boolean =>
   requests <= 0 && !isInterrupted;
 
-const isOneOf = (known: readonly string[], reason: string): boolean =>
-  known.some((it) => reason.endsWith(it));
-
 /**
- * On which servers a recheck has to wait for the topic. For a reason that is not listed here, that is all. `isNamed` says that `rulesRead`
+ * On which servers a recheck has to wait for the topic. For a repair, that is all. `isNamed` says that `rulesRead`
  * names the topic. By default most topics are read by no rule, so the reconciliation of a deploy holds only the readers once it has begun.
  */
 export function whereRechecksWait(
@@ -77,7 +46,6 @@ export function whereRechecksWait(
   if (isInterrupted) return 'all';
   if (requests <= 0) return 'nowhere';
   // Each request replaces the reason of the one before.
-  if (requests === 1 && isOneOf(REASONS_OF_CHECKS, reasons[0]!)) return 'nowhere';
-  const harmless = [...REASONS_OF_CHECKS, ...REASONS_OF_DEPLOYS];
-  return isNamed || !hasBegun || !reasons.every((it) => isOneOf(harmless, it)) ? 'all' : 'readers';
+  if (requests === 1 && kindOf(reasons[0]!) === 'check') return 'nowhere';
+  return isNamed || !hasBegun || reasons.map(kindOf).includes('repair') ? 'all' : 'readers';
 }

@@ -1,5 +1,6 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
 import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
+import { reasonInSql } from './reasons.ts';
 import { ON_NEWEST_ROWS, ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
@@ -149,7 +150,7 @@ begin
   -- A crash must not take back positions that a log has.
   if current_setting('synchronous_commit') = 'off' then set local synchronous_commit = on; end if;
   if (select incarnation <> odradek.incarnation() from ${COLLECTOR_ROW} as it) then
-    perform odradek.request_reconciliation(topic, 'Postgres was restarted or restored') from odradek.topics;
+    perform odradek.request_reconciliation(topic, ${reasonInSql('Postgres was restarted or restored')}) from odradek.topics;
   end if;
   -- With the clock, positions also increase after a restore.
   first := greatest(nextval('odradek.positions'), (extract(epoch from clock_timestamp()) * 100000)::bigint);

@@ -2,6 +2,7 @@
 import { DELETED_MAX, passedIn } from './cursors.ts';
 import { ALL_CURSORS, COLLECTOR_ROW, CURSOR_OF_EACH_TOPIC } from './newest.ts';
 import { changingCursors, updatingCollector } from './newest.ts';
+import { reasonInSql } from './reasons.ts';
 import { ON_NEWEST_ROWS } from './settings.ts';
 import { NOTES_MAX } from './tables.ts';
 
@@ -55,7 +56,7 @@ begin
   elsif state.overflow = '0' or state.overflow > pg_current_xact_id() then
     state.overflow := pg_current_xact_id();
   elsif state.overflow < pg_snapshot_xmin(pg_current_snapshot()) then
-    perform odradek.request_reconciliation(topic, 'too many changes were waiting') from odradek.topics;
+    perform odradek.request_reconciliation(topic, ${reasonInSql('too many changes were waiting')}) from odradek.topics;
     state.overflow := null;
   end if;
   ${updatingCollector('note_limit = raised, overflow = state.overflow')};

@@ -1,6 +1,7 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
 import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
+import type { Reason } from '../schema/reasons.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
 import { NOTING_CALL } from './calls.ts';
@@ -66,7 +67,7 @@ export const droppingRowsOf = (topic: string): string =>
 /** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
 function storing(
   audience: Audience,
-  reason: string,
+  reason: Reason,
   chores: typeof allChores,
   isOfCall: boolean,
 ): string {
@@ -144,7 +145,7 @@ end;`;
 export async function storeAudience(
   sql: Queryable,
   audience: Audience,
-  reason: string,
+  reason: Reason,
   { last = '', isOfCall = false } = {},
 ): Promise<void> {
   const body = `begin ${storing(audience, reason, urgentChores, isOfCall)} end`;
@@ -156,10 +157,10 @@ export async function storeAudience(
 }
 
 /** The reason for the reconciliation that a migration starts. The files of earlier releases have the same text. */
-export const BY_MIGRATION = 'a migration has set the options';
+export const BY_MIGRATION: Reason = 'a migration has set the options';
 
 /** The same as one statement, which takes the turn and repeats itself while a table is busy. */
-export const migrationOf = (audience: Audience, reason: string): string =>
+export const migrationOf = (audience: Audience, reason: Reason): string =>
   `do ${dollarQuoted(`declare
   timeout text := current_setting('lock_timeout');
   jit text := current_setting('jit');

@@ -1,4 +1,5 @@
 /** Tells whether the schema under an audience has changed. The SQL is about a row `audience`, and locks no table of the app. */
+import type { Reason } from '../schema/reasons.ts';
 import { familyOf, FIRST_USER_OID, oidOf } from './catalog.ts';
 
 /** By name if it was recreated or swapped, and else by oid, if it was renamed. */
@@ -29,7 +30,7 @@ export const withoutIndexes = (fingerprint: string): string =>
   `trim_array(string_to_array(${fingerprint}, ' '), 1)`;
 
 /** The first that differs names the reason. */
-const ASPECTS: readonly (readonly [reason: string, facts: string])[] = [
+const ASPECTS: readonly (readonly [reason: Reason, facts: string])[] = [
   [TABLE_REPLACED, `${TABLE}, ${oidOf('source.name')} from ${SOURCES}`],
   [
     'partitions have changed',
@@ -82,7 +83,7 @@ export const FINGERPRINT: string = `(select concat_ws(' ',
   ${ASPECTS.map(([, facts]) => digestOf(facts)).join(',\n  ')}
 ) from (select ${RELATIONS} as oids offset 0) as it)`;
 
-export function differenceOf(before: string | null, now: string): string | undefined {
+export function differenceOf(before: string | null, now: string): Reason | undefined {
   const [old, current] = [before?.split(' '), now.split(' ')];
   return ASPECTS.find((_, at) => old?.[at] !== current[at])?.[0];
 }

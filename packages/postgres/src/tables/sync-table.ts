@@ -3,6 +3,7 @@ import { identifier, literal, type Pool, type Queryable } from '../pool.ts';
 import { REFUSE_DURING_RESTORE } from '../schema/copies.ts';
 import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
+import { reasonInSql, type Reason } from '../schema/reasons.ts';
 import {
   droppingRowsOf,
   idOfAudience,
@@ -79,7 +80,7 @@ function reasonFor(
   request: Request,
   stored: StoredAudience | undefined,
   copies: boolean,
-): string | undefined {
+): Reason | undefined {
   if (!stored) return 'the first copy';
   if (!hasSameOptions(request, stored)) return 'the options have changed';
   if (stored.problem !== null) return 'it can be read again';
@@ -200,7 +201,7 @@ export async function syncTable(
 async function deleteAudience(sql: Queryable, key: AudienceKey): Promise<boolean> {
   const { rows } = await sql.query(
     `delete from odradek.audiences where id = ${idOfAudience(key)}
-    returning odradek.request_reconciliation(topic, table_name || ': it is no longer followed', true)`,
+    returning odradek.request_reconciliation(topic, table_name || ': ' || ${reasonInSql('it is no longer followed')}, true)`,
   );
   if (rows.length === 0) return false;
   await sql.query(droppingRowsOf(key.topic));

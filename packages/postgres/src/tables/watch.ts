@@ -3,6 +3,7 @@ import type { Logger } from '@odradek/ports';
 import { literal, type Pool, type Queryable } from '../pool.ts';
 import { IS_RESTORE_RUNNING, REFUSE_COPY } from '../schema/copies.ts';
 import { DDL_SETTINGS } from '../schema/install.ts';
+import type { Reason } from '../schema/reasons.ts';
 import { readAudience, storeAudience, type AudienceKey, type StoredAudience } from './audience.ts';
 import { select } from './catalog.ts';
 import { NOW_MS } from './calls.ts';
@@ -69,7 +70,7 @@ const GLANCE = `select array(select to_json(it) from (
 
 const memories = new WeakMap<Pool, Memory>();
 
-async function renew(sql: Queryable, stored: StoredAudience, reason: string): Promise<void> {
+async function renew(sql: Queryable, stored: StoredAudience, reason: Reason): Promise<void> {
   if (stored.table_now === null)
     throw new RangeError(`the table ${stored.table_name} does not exist`);
   await useSettings(sql, stored.search_path);

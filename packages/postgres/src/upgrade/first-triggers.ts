@@ -3,6 +3,7 @@ import type { Logger } from '@odradek/ports';
 import { identifier, inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { DDL_SETTINGS, whileChanging } from '../schema/install.ts';
 import { COMMIT_AT_ONCE, INSTALL_LOCK } from '../schema/locks.ts';
+import type { Reason } from '../schema/reasons.ts';
 import { readAudience } from '../tables/audience.ts';
 import { qualified, select } from '../tables/catalog.ts';
 import type { Analysis } from '../tables/planner.ts';
@@ -123,7 +124,7 @@ const adopt: Step = async (sql, routine, options) => {
 };
 
 const finish: Step = async (sql, { name }, { table, topic }) => {
-  const reason = `${table}: its triggers were upgraded`;
+  const reason = `${table}: ${'its triggers were upgraded' satisfies Reason}`;
   await sql.query('select odradek.request_reconciliation($1, $2, true)', [topic, reason]);
   await sql.query(`drop function ${name}() cascade; ${COMMIT_AT_ONCE}`);
 };
