@@ -250,3 +250,34 @@ it('runs the example of the guide with the built package', async () => {
     '[5,{"title":"Milk","votes":5}]',
   );
 });
+
+it('runs the example of rights in a synced table with the built package', async () => {
+  const guide = readFileSync(new URL('../../docs/guides/postgres.md', import.meta.url), 'utf8');
+  const block = blocksOf(guide).find((it) => it.code.includes('recheck_member'))!;
+  await using folder = await temporaryFolder();
+  const setup = `
+    const first = new pg.Pool({ connectionString: '${server.urlOf()}' });
+    await first.query('create database rights');
+    await first.end();
+    process.env.DATABASE_URL = '${server.urlOf('rights')}';`;
+  const code = `${block.code}
+    const until = async (isTrue) => {
+      while (!isTrue()) await new Promise((resolve) => setTimeout(resolve, 10));
+    };
+    const publishing = (text) => \`select odradek.publish('team/7', 'news', null, '"\${text}"')\`;
+    const timeline = (await broker.connectAs({ id: 'ann' })).room('team/7').timeline(news);
+    const seen = new Set();
+    timeline.subscribe(() => timeline.getSnapshot().messages.forEach(({ value }) => seen.add(value)));
+    const isDenied = () => timeline.getSnapshot().error !== undefined;
+    await until(isDenied);
+    await pool.query("insert into members values ('7', 'ann', 'guest');" + publishing('welcome'));
+    await until(() => seen.has('welcome'));
+    await pool.query('delete from members;' + publishing('secret'));
+    await until(isDenied);
+    console.log(JSON.stringify([...seen]));
+    await bridge.stop();
+    await broker.stop();
+    await pool.end();`;
+  const context = { isCheckout: false, kafka: '', http: '', folder: folder.path, setup };
+  expect(await runBlock({ ...block, code }, 'postgres-rights', context)).toContain('["welcome"]');
+});
