@@ -95,3 +95,23 @@ it('a hold of 708ccce1 keeps its user waiting until it ends', async () => {
   await log.endReconciliationHold(hold!);
   await expect.poll(() => readers).toEqual(['bob', 'ann']);
 });
+
+it('a hold for readers of dad4550f counts once the server has read its topic', async () => {
+  const data = await storedData<Record<'server', StoredFiles>>('readers-hold-dad4550f');
+  await using server = await temporaryFolder();
+  await unpack(data.server, server.path);
+  await using broker = await startBroker({ app: appOf({}), port: 0, dataDir: server.path });
+  const room = broker.room('team');
+  await room.preload('tasks', { user: { id: 'ann' } });
+  await room.get('tasks', 'a');
+  const order: string[] = [];
+  const preloadAs = (id: string) =>
+    room.preload('tasks', { user: { id } }).then(() => order.push(id));
+  const ofAnn = preloadAs('ann');
+  await preloadAs('bob');
+  const log = broker.bridgePort().logOf('db');
+  order.push('end');
+  await log.endReconciliationHold(log.reconciliationHolds()[0]!);
+  await ofAnn;
+  expect(order).toEqual(['bob', 'end', 'ann']);
+});

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { takeFiles } from '../earlier-version.mjs';
 
-export async function makeHold(writeProgram) {
+export async function makeHold(writeProgram, awaited = ['tasks']) {
   const { appOf, startBroker } = await import(
     await writeProgram(`
       export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
@@ -17,7 +17,7 @@ export async function makeHold(writeProgram) {
   const port = broker.bridgePort();
   await port.protectRows({ source: { id: 'db' } });
   const log = port.logOf('db');
-  await log.holdUntilReconciled(['tasks'], [{ user: 'ann' }]);
+  await log.holdUntilReconciled(awaited, [{ user: 'ann' }]);
   await broker.stop();
   return { server: await takeFiles(dataDir) };
 }
