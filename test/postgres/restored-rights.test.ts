@@ -285,7 +285,9 @@ it.each(['is as it was', 'is restored too'])(
     await club.pool.query(BAN);
     await club.startBridge().caughtUp();
     await club.dump();
-    await club.restart('restored', () => restoreBroker(club.at('backup'), club.at('restored'), {}));
+    await club.restart('restored', () =>
+      restoreBroker(club.at('backup'), club.at('restored'), { mayReplace: false }),
+    );
     expect(await club.rightOf('ann')).toBe('RuleFailed');
     await club.restart('restored');
     const pages = [await club.watch('ann'), await club.watch('bob')] as const;
@@ -310,7 +312,7 @@ it('lets pages go on in a restored log that has missed nothing', async () => {
   const club = await start();
   await club.restart('restored', async () => {
     await backUpBroker(club.at('log'), club.at('backup'));
-    await restoreBroker(club.at('backup'), club.at('restored'), {});
+    await restoreBroker(club.at('backup'), club.at('restored'), { mayReplace: false });
   });
   const bob = await club.watch('bob');
   club.startBridge();
@@ -380,6 +382,16 @@ describe.each([{}, { rulesRead: ['rights'] }])('a first copy, with the options %
     await club.expectOnlyBobToKnow([...pages]);
     expect(pages[0].seen).not.toContain('open');
   });
+});
+
+it('grants nothing when a bridge stops before it has reached Postgres', async () => {
+  const club = await start({ isSynced: false });
+  await club.restart('log');
+  await club.syncRights();
+  club.readRooms();
+  await club.cutOff();
+  await club.startBridge().stop();
+  expect(await club.rightOf('ann')).toBe('RuleFailed');
 });
 
 it('lets no page wait for the first copy of a topic that the server does not read', async () => {

@@ -83,7 +83,7 @@ export function startBridge(
     onStop();
     removeMetrics();
     life.stop();
-    worker.earlyHold.end();
+    worker.earlyHold.onBridgeStopped();
     // If this fails, another bridge takes over a little later.
     const left = worker.step(() => worker.leaveTurn()).finally(() => changes.close());
     await Promise.race([left, changes.pause(FAREWELL_MS)]).catch(() => {});

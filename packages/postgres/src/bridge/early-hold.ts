@@ -7,6 +7,8 @@ import { isAmong, type Declarations } from '../tables/declarations.ts';
 import { readMemory } from './accepted-options.ts';
 
 const WARNING_MS = 60_000;
+/** A bridge is stopped just before its server, whose pages must not get through in between. */
+const AFTER_STOP_MS = 10_000;
 
 async function uncopiedOf(
   port: BridgePort,
@@ -30,7 +32,8 @@ export class EarlyHold {
   readonly #port: BridgePort;
   readonly #isForReaders: boolean;
   /** Undefined when it has ended. */
-  #undo: (() => void) | undefined;
+  #undo: ((afterMs?: number) => void) | undefined;
+  readonly #narrowing: Promise<void>;
 
   constructor(
     port: BridgePort,
@@ -42,15 +45,19 @@ export class EarlyHold {
     this.#isForReaders = rulesRead === undefined;
     this.#hold(topics);
     // If the log cannot be read, the hold stays. The bridge's registration meets the same error, and reports it.
-    uncopiedOf(port, declarations, topics).then(
+    this.#narrowing = uncopiedOf(port, declarations, topics).then(
       (uncopied) => this.#undo && this.#hold(uncopied),
       () => {},
     );
   }
 
-  end(): void {
-    this.#undo?.();
+  end(afterMs?: number): void {
+    this.#undo?.(afterMs);
     this.#undo = undefined;
+  }
+
+  onBridgeStopped(): void {
+    void this.#narrowing.then(() => this.end(AFTER_STOP_MS));
   }
 
   /** Replaces the topics of the hold. */
@@ -66,9 +73,9 @@ export class EarlyHold {
       this.#hold(topics);
     }, WARNING_MS);
     this.#undo?.();
-    this.#undo = () => {
+    this.#undo = (afterMs) => {
       clock.clearTimeout(timer);
-      release();
+      release(afterMs);
     };
   }
 }

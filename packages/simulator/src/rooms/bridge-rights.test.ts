@@ -199,12 +199,13 @@ it('ends the hold of a failed step when no server has a bridge any more', async 
 });
 
 describe('after a restore of the log', () => {
-  async function startRestored() {
+  async function startRestored(keepsServers = false) {
     const started = await start(false);
     const { world, port, holding } = started;
     await world.result(port.logOf('db').id());
     await world.result(holding(async () => {}));
-    const restore = await backUp(world, { isNoted: true });
+    const restore = await backUp(world, { isNoted: true, keepsServers });
+    await world.result(world.servers[0]!.server!.room('users').publish(news, { value: 1 }));
     await restore();
     return started;
   }
@@ -222,6 +223,17 @@ describe('after a restore of the log', () => {
     expect(bob.state()).toBe('has 1');
     await restartSecond();
     expect((await open('bob')).state()).toBe('has 1');
+  });
+
+  it('pages also wait at servers that have run on', async () => {
+    const { world, open } = await startRestored(true);
+    await world.wait(5000);
+    const bob = await open('bob');
+    await world.wait(MINUTE_MS);
+    expect(bob.state()).toBe('has 0');
+    expect(world.servers[1]!.server!.bridgePort().logOf('db').reconciliationHolds()).toHaveLength(
+      1,
+    );
   });
 
   it('pages go on when the app turns out to have no bridge any more', async () => {

@@ -117,8 +117,8 @@ export interface BridgePort {
   logOf(source: string): SourceLog;
   /** The ids of the databases that a bridge of this log has reached. */
   sources(): Promise<string[]>;
-  /** This server asks no read rule until the result is called. The rights that it has granted stay. */
-  holdLocally(awaited: AwaitedTopics): () => void;
+  /** This server asks no read rule until the result is called, and `afterMs` have passed. The rights that it has granted stay. */
+  holdLocally(awaited: AwaitedTopics): (afterMs?: number) => void;
   /** A change to a topic of the app as `write` takes it, or the reason why it can never be written. Fails in an outage. */
   validate(
     room: string,

@@ -144,7 +144,7 @@ export class Holds {
     const end = this.locally({});
     this.open()
       .catch((error: unknown) => this.#warnOfUnread(error))
-      .then(end);
+      .then(() => end());
   }
 
   #warnOfUnread(error: unknown): void {
@@ -185,12 +185,14 @@ export class Holds {
   }
 
   /** As `BridgePort.holdLocally`. */
-  locally(awaited: Partial<AwaitedTopics>): () => void {
+  locally(awaited: Partial<AwaitedTopics>): (afterMs?: number) => void {
     const hold = { ...awaited };
     this.#local.add(hold);
-    return () => {
+    const end = (): void => {
       if (this.#local.delete(hold)) this.#changes.notify();
     };
+    // The pause rejects only when the server closes.
+    return (afterMs) => (afterMs ? void this.#changes.pause(afterMs).then(end, () => {}) : end());
   }
 
   whenFree(userId: string, room: string, timeoutMs: number): Promise<boolean> {
