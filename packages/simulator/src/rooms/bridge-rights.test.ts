@@ -187,6 +187,17 @@ describe.each([false, true])('with peers: %s', (hasPeers) => {
   });
 });
 
+it('announces a hold for readers that is too large for the control topic', async () => {
+  const { world, port, open, holding } = await start(false, 'rule', [1]);
+  await world.result(holding(async () => {}));
+  const others = Array.from({ length: 500 }, (_, at) => ({ user: String(at).padEnd(250, '.') }));
+  const awaited = { topics: ['members'], isForReaders: true };
+  await world.result(port.logOf('db').holdUntilReconciled(awaited, [{ user: 'ann' }, ...others]));
+  await world.result(port.recheck({ user: 'ann' }));
+  const pages = [await open('ann'), await open('bob')];
+  expect(pages.map((it) => it.state())).toEqual(['has 0', 'has 1']);
+});
+
 it('ends the hold of a failed step when no server has a bridge any more', async () => {
   const { world, open, holding } = await start(false);
   await world.result(holding(() => Promise.reject(new Error('failed'))).catch(() => {}));

@@ -85,6 +85,8 @@ const databaseOf = (source: string): string => source.split('/')[0]!;
 const sourceFor = (database: string, { topics, isForReaders }: AwaitedTopics): string =>
   `${database}${isForReaders ? `/${topics[0]}` : ''}${OF_RECONCILIATION}`;
 
+const isOfOneTopic = (source: string): boolean => source.split('/').length > 2;
+
 function withoutRepetitions(selections: readonly RecheckOptions[]): RecheckOptions[] {
   const distinct = new Map(selections.map((it) => [JSON.stringify([it.user, it.room]), it]));
   const hasEverybody = selections.some((it) => it.user === undefined && it.room === undefined);
@@ -98,6 +100,8 @@ export class Holds {
   readonly #holds = new Map<string, OpenHold>();
   /** The last notice of each source that has not been sent. */
   readonly #unsent = new Map<string, Notice>();
+  /** Set if the cluster has refused a message with `hasMoreHolds`. */
+  #hasMoreUnsent = false;
   /** These select everybody, and no other server knows of them. */
   readonly #local = new Set<Partial<AwaitedTopics>>();
   /** The topics that the app's code has read through this server. Nothing tells for certain whether that was for a rule. */
@@ -107,18 +111,29 @@ export class Holds {
   constructor(parts: HoldsParts) {
     this.#parts = parts;
     this.#changes = new Changes(parts.clock);
-    parts.channel?.add<{ holds?: readonly Notice[] }>({
+    parts.channel?.add<{ holds?: readonly Notice[]; hasMoreHolds?: boolean }>({
       collect: (charactersMax) => {
         const holds = [...this.#unsent.values()];
-        if (holds.length === 0) return {};
+        const hadMore = this.#hasMoreUnsent;
+        if (holds.length === 0 && !hadMore) return {};
         this.#unsent.clear();
-        if (JSON.stringify(holds).length <= charactersMax) return { holds };
-        return { holds: holds.map((it) => (it.selections ? { ...it, selections: [{}] } : it)) };
+        this.#hasMoreUnsent = false;
+        if (!hadMore && JSON.stringify(holds).length <= charactersMax) return { holds };
+        // There can be a hold for readers for each topic, so the receivers get these from the state topic.
+        const named = holds.filter(({ source }) => !isOfOneTopic(source));
+        return {
+          holds: named.map((it) => (it.selections ? { ...it, selections: [{}] } : it)),
+          hasMoreHolds: hadMore || named.length < holds.length,
+        };
       },
-      takeBack: ({ holds = [] }) => {
+      takeBack: ({ holds = [], hasMoreHolds = false }) => {
+        this.#hasMoreUnsent ||= hasMoreHolds;
         for (const it of holds) if (!this.#unsent.has(it.source)) this.#unsent.set(it.source, it);
       },
-      receive: ({ holds = [] }) => holds.forEach((it) => this.#receive(it)),
+      receive: ({ holds = [], hasMoreHolds }) => {
+        for (const it of holds) this.#receive(it);
+        if (hasMoreHolds) this.reopen();
+      },
       // Nobody renews a hold for a reconciliation.
       onGap: () => void this.open().catch((error: unknown) => this.#warnOfUnread(error)),
     });
@@ -139,7 +154,7 @@ export class Holds {
       this.#receive(JSON.parse(utf8Decode(value!)) as Notice);
   }
 
-  /** For a running server that reads its log anew, perhaps after a restore. */
+  /** As `open`, for a running server. It asks no read rule meanwhile. */
   reopen(): void {
     const end = this.locally({});
     this.open()
