@@ -1,4 +1,4 @@
-/** A tab of 2050c415 keeps a row that comes in a newer version. So the server empties its lists when a view cuts such a row. */
+/** A tab of 2050c415 keeps a row that comes in a newer version. So the server or a later session empties its lists when a view cuts such a row. */
 import { defineApp, topic, type App, type query } from '@odradek/rooms/strict';
 import { ClientPage, startBoard } from '@odradek/simulator/testing/rooms';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -20,7 +20,11 @@ beforeAll(async () => {
   earlier = (await import(`data:text/javascript;base64,${files['client.mjs']}`)) as EarlierClient;
 });
 
-describe.each([1, 2])('with %i servers', (servers) => {
+describe.each([
+  [1, 'its own'],
+  [2, 'its own'],
+  [1, 'a later'],
+])('with %i servers and %s session', (servers, session) => {
   async function start({ tabVersions = {}, otherRows = 0 } = {}) {
     const hidden = new Set<string>();
     const appOf = (versions: object): App =>
@@ -46,6 +50,7 @@ describe.each([1, 2])('with %i servers', (servers) => {
     );
     for (const key of ['a', 'b', 'c']) await world.result(publish(key, { text: key }));
     const page = new ClientPage(world, 'tim');
+    const { client: present } = page;
     page.client = earlier;
     const room = page.front().room('firm');
     const notes = earlier.topic<Note>('notes', { ...OPTIONS, ...tabVersions });
@@ -56,6 +61,7 @@ describe.each([1, 2])('with %i servers', (servers) => {
       [[...rows.getSnapshot().rows.values()], ...lists.map((it) => it.getSnapshot().rows)].map(
         (list) => list.map((it) => it.value.text ?? '').join(''),
       );
+    if (session === 'a later') page.client = present;
     await page.lead();
     await world.wait(20_000);
     return {

@@ -4,6 +4,7 @@ import type { Failure } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { isUndone, type Reached } from '../undone.ts';
+import { KeptFields } from './kept-fields.ts';
 import type { Interest, RoomState } from './part.ts';
 import { reachedBy } from './seeds.ts';
 import type { ServerLink } from './server-link.ts';
@@ -55,10 +56,11 @@ export class CopyViews<K extends 'events' | 'rows'> {
   readonly showing = new WeakSet<Interest<K>>();
   /** The `completeAtMs` of what each view shows. */
   readonly shownAtMs = new WeakMap<Interest<K>, number | undefined>();
-  /** The views of 0.3.0 that have just been emptied because of an erasure. */
+  /** The views of 0.3.0 that have just been emptied because of an erasure or a hidden field. */
   readonly emptied = new WeakSet<Interest<K>>();
   /** The last erasure for which each of them was looked at. */
   readonly #erasedAt = new WeakMap<Interest<K>, number>();
+  readonly #keptFields = new WeakMap<Interest<K>, KeptFields>();
   /** How far the preloaded records of a view have come. It outlasts the seed. */
   readonly #preloaded = new WeakMap<Interest<K>, Reached>();
   readonly #server: ServerLink;
@@ -117,7 +119,11 @@ export class CopyViews<K extends 'events' | 'rows'> {
     const state = { isReady, failure, count, fill, completeAtMs, progress } as const;
     if (isWithheld || want.isHidden) return interest.tell(state);
     if (this.emptied.has(interest)) return;
-    if (this.#mayKeepErased(interest, marks, first)) {
+    const content = isStale ? first() : { records, hasOlder: false };
+    if (
+      this.#mayKeepErased(interest, marks, first) ||
+      this.#mayKeepCut(interest, content.records)
+    ) {
       for (const views of [this.stale, this.emptied]) views.add(interest);
       const change = { ...marks, isFirst: true, records: [], hasOlder: false, lastOffset: -1 };
       interest.tell({ ...state, change, isReady: false, fill: 'loading', completeAtMs: undefined });
@@ -129,7 +135,6 @@ export class CopyViews<K extends 'events' | 'rows'> {
     const seedOffset = want.seed?.records.at(-1)!.offset ?? -1;
     const isOvertaken = marks.hasView && seedOffset > marks.lastOffset;
     if (isAsking || !(isOvertaken || this.#copy.losesTie(want.seed))) want.seed = undefined;
-    const content = isStale ? first() : { records, hasOlder: false };
     interest.tell({ change: { isFirst: isStale, ...content, ...marks }, ...state });
   }
 
@@ -148,6 +153,14 @@ export class CopyViews<K extends 'events' | 'rows'> {
       erasedAt >= 0 && (before === undefined ? erasedAt > seenOffset : erasedAt !== before);
     const hasRows = seenOffset >= 0 || this.showing.has(interest);
     return hasRows && isNew && first().records.some((it) => versionOf(it) !== 1);
+  }
+
+  #mayKeepCut(interest: Interest<K>, records: readonly CopiedRecord[]): boolean {
+    const { kind, heedsErasures, seenOffset } = interest.want;
+    if (heedsErasures || kind !== 'rows') return false;
+    const kept = this.#keptFields.get(interest) ?? new KeptFields(seenOffset >= 0);
+    this.#keptFields.set(interest, kept);
+    return !kept.admits(records);
   }
 
   /**
