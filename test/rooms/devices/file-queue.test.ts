@@ -151,6 +151,28 @@ describe('an upload', () => {
     expect(server.counts.asked).toBe(asked);
   });
 
+  it('counts for a sign-out if the connection that has confirmed it is dead', async () => {
+    await uploaded(10);
+    ann.socket.isDead = true;
+    const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
+    expect(counted).toEqual({ pending: 0, refused: 0, unverified: 1 });
+  });
+
+  it('stays if a restored server denies it while the connection is dead', async () => {
+    const file = await uploaded(10);
+    await server.pass(70);
+    ann.socket.isDead = true;
+    server.statuses.delete(file.key);
+    ann.show(file);
+    await server.pass(10);
+    ann.socket.isDead = false;
+    ann.reconnect();
+    await server.pass(2);
+    server.expect(file);
+    await server.pass(70);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
   it('counts for a sign-out if the server gives no status', async () => {
     await uploaded(10);
     server.onStatus = () => new Promise(() => {});

@@ -166,7 +166,11 @@ export function openDevice(server: TestServer, user: string, storage = new Small
     storage: outbox,
     onError: (error) => errors.push(error),
   });
-  const session = front.attach(() => {});
+  const socket = { isDead: false };
+  const session = front.attach((messages) => {
+    for (const message of messages)
+      if (message.type === 'round trip' && !socket.isDead) session.receive([message]);
+  });
   const room = front.room('a') as FrontRoom;
   const files = new DeviceFiles(room.front, {
     storage,
@@ -184,13 +188,13 @@ export function openDevice(server: TestServer, user: string, storage = new Small
   front.files.part = files;
   function setOnline(isOnline: boolean): void {
     const connection = isOnline ? 'online' : 'offline';
-    session.receive([
-      { type: 'status', status: { ...front.getSnapshot(), connection, user: { id: user } } },
-    ]);
+    const status = { ...front.getSnapshot(), connection, user: { id: user } } as const;
+    const check = isOnline ? { due: 0, skipped: 0 } : undefined;
+    session.receive([{ type: 'status', status, check }]);
   }
   setOnline(true);
   return {
-    ...{ front, room, files, storage, outbox, errors, urls, setOnline },
+    ...{ front, room, files, storage, outbox, errors, urls, socket, setOnline },
     reconnect: () => [false, true].forEach(setOnline),
     show: (file: RoomFile, purpose: Purpose = 'show') =>
       files.beginReading(file, purpose, () => {}),

@@ -279,8 +279,10 @@ export type ToSession =
   | MessageOf<FromPage, 'copies'>
   /** Has the room of the newest kept write verified at once, or all rooms. Only for a session that tells `unverified`. */
   | { readonly type: 'verify'; readonly isForAll: boolean }
-  /** Has the databases asked about all kept calls. Only for a session that tells `callChecks`. */
+  /** Has the databases asked about all kept calls. Only for a session that tells `check`. */
   | { readonly type: 'verify calls' }
+  /** Only for such a session, too. It returns the message when the server has answered a new ping, unless the connection ends. */
+  | RoundTrip
   | { readonly type: 'resume' };
 
 /**
@@ -295,6 +297,11 @@ export interface CheckProgress {
   readonly due: number;
   /** It has given up on these, for example because the server lacks their topic. */
   readonly skipped: number;
+}
+
+interface RoundTrip {
+  readonly type: 'round trip';
+  readonly id: number;
 }
 
 export interface WritesChange {
@@ -334,12 +341,11 @@ export type ToFront =
       readonly roomsAtRisk?: number | undefined;
       /** Only while the session is online with a server that verifies. It is kept up to date after `verify` for all rooms. */
       readonly check?: CheckProgress | undefined;
-      /** How many messages `verify calls` the session has taken. Their rooms count in `unverified` from then on. */
-      readonly callChecks?: number | undefined;
       /** How many connections of the session, or attempts at one, have failed. */
       readonly failedAttempts?: number | undefined;
     }
   | WritesChange
+  | RoundTrip
   | MessageOf<FromServer, 'erased'>
   /** All present ones, at most one for each room. A session of an earlier version does not tell. */
   | { readonly type: 'delays'; readonly delays: readonly Delay[] }

@@ -129,13 +129,13 @@ describe('a sign-out', () => {
     expect(world.scheduler.nowMs - startMs).toBeLessThan(1000);
   });
 
-  it('asks nothing if the page has made no call', async () => {
+  it('asks only for a sign of life if the page has made no call', async () => {
     const { world, page, front, room } = await start();
     await world.result(room.publish(cards, { key: 'plain', value: { n: 1 } }));
     await world.result(front.flush());
     const sent = page.sent.length;
     expect(await world.result(front.verifiedUnsent())).toEqual(NOTHING);
-    expect(page.sent.slice(sent)).toEqual([]);
+    expect(page.sent.slice(sent)).toEqual([{ type: 'ping' }]);
   });
 
   it('counts the room if the database cannot tell, and holds up no other write', async () => {

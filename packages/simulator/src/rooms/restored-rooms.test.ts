@@ -419,6 +419,49 @@ describe('after a restore', () => {
   });
 });
 
+describe('if the page has not noticed that its connection is dead', () => {
+  /** All rooms were checked on that connection. A restore has lost the writes in two of them. */
+  async function startWithDead() {
+    const { world } = await startTestWorld();
+    const page = new ClientPage(world, 'ann');
+    const front = page.front();
+    const restore = await backUp(world);
+    let isDead = false;
+    page.onConnection = (connection) => {
+      const start = connection.start.bind(connection);
+      page.onConnection = () => {};
+      connection.start = (handler) =>
+        start({
+          onDrain: () => handler.onDrain(),
+          onBytes: (...all) => (isDead ? undefined : handler.onBytes(...all)),
+          onClose: (cause) => (isDead ? undefined : handler.onClose(cause)),
+        });
+    };
+    await page.lead();
+    for (const n of numbers(2)) void front.room(roomOf(n)).publish(messages, { value: 'x' });
+    await world.result(front.flush());
+    await world.wait(5_000);
+    isDead = true;
+    await restore();
+    expect(front.getSnapshot().connection).toBe('online');
+    return { world, page, front };
+  }
+
+  it.each(['the same tab', 'a new tab'])('a sign-out in %s counts all rooms', async (tab) => {
+    const { world, page, front } = await startWithDead();
+    const counting = (tab === 'a new tab' ? page.front() : front).verifiedUnsent();
+    expect(await world.result(counting)).toEqual({ pending: 0, refused: 0, unverified: 2 });
+  });
+
+  it('a later sign-out finds the lost writes', async () => {
+    const { world, page, front } = await startWithDead();
+    await world.result(front.verifiedUnsent());
+    await world.result(front.verifiedUnsent());
+    const writes = page.sent.filter(({ type }) => type === 'write');
+    expect(writes).toHaveLength(4);
+  });
+});
+
 describe('with more than 1,000 rooms', () => {
   /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
   async function startWithForgotten(intact: number) {

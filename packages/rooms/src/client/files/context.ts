@@ -20,6 +20,8 @@ export interface FilesContext {
   isLeading(): boolean;
   /** Whether the session has yet to find out if a restore has lost some of the kept writes. */
   hasUnverifiedWrites(): boolean;
+  /** As in front/round-trips.ts. Resolves with false if the session is too old for that, and rejects if the connection ends. */
+  makeRoundTrip(): Promise<boolean>;
   /** Reaches all tabs. */
   tell(news: News): void;
   report(error: unknown): void;

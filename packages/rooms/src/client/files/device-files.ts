@@ -272,6 +272,7 @@ export class DeviceFiles implements FilesPart {
       isOnline: () => this.#connection === 'online',
       isLeading: () => this.#isLeading,
       hasUnverifiedWrites: () => this.#front.mirror.unverified !== undefined,
+      makeRoundTrip: () => this.#makeRoundTrip(),
       tell: (news) => {
         tabs.post(news);
         this.#receive(news);
@@ -284,6 +285,15 @@ export class DeviceFiles implements FilesPart {
           report(new RoomError({ errorName: 'Unavailable', reason }));
       },
     };
+  }
+
+  #makeRoundTrip(): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const onEnd = (isAnswered: boolean): void =>
+        isAnswered ? resolve(true) : reject(new Error('the connection has ended'));
+      if (this.#connection !== 'online') onEnd(false);
+      else if (!this.#front.roundTrips.begin(onEnd)) resolve(false);
+    });
   }
 
   #until(holds: () => boolean, options?: WaitOptions): Promise<unknown> {

@@ -10,7 +10,7 @@ import type { ToFront } from '../link.ts';
 import { countRooms, readHead, writeHead } from '../storage/format.ts';
 import { Timer } from '../timer.ts';
 import type { FilesContext } from './context.ts';
-import { statusOf } from './failures.ts';
+import { statusOf, throwIfAborted } from './failures.ts';
 import { hasResentWrites, type DoubtedFiles } from './hook.ts';
 import { Job } from './job.ts';
 import type { Review } from './review.ts';
@@ -46,19 +46,23 @@ export class LossCheck {
 
   /** As in `FilesPart`. */
   async verify(): Promise<DoubtedFiles> {
-    const { catalog, clock, outbox, report, isOnline } = this.#context;
+    const { catalog, clock, outbox, report, isOnline, makeRoundTrip } = this.#context;
     const signal = new AbortSource();
     const timer = new Timer(clock);
     const overdue = new Promise<never>((_, reject) => {
       timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
     });
+    /** Whether the earlier answers of this connection still count. */
+    let isAlive = false;
     /** Resolves with whether the server has answered. */
     const ask = async (): Promise<boolean> => {
       await catalog.loaded();
+      isAlive = this.#review.own().length === 0 || (isOnline() && (await makeRoundTrip()));
+      throwIfAborted(signal);
       await this.#settle(signal);
       if (!isOnline()) return false;
       await this.#review.confirmOwn(signal);
-      return true;
+      return isAlive;
     };
     let doubt: keyof DoubtedFiles | undefined;
     try {
@@ -75,7 +79,7 @@ export class LossCheck {
     if (await hasResentWrites(outbox)) doubt = 'unverified';
     if (doubt === undefined) return {};
     await catalog.reload();
-    return { [doubt]: countRooms(this.#review.unconfirmedOwn()) };
+    return { [doubt]: countRooms(isAlive ? this.#review.unconfirmedOwn() : this.#review.own()) };
   }
 
   async #look(signal: AbortSignalLike): Promise<number | undefined> {

@@ -47,7 +47,7 @@ export class Review {
   readonly #doubtedRooms = new Set<string>();
   /** By room, when its next review is due. */
   readonly #secondLooks = new Map<string, number>();
-  /** The files that the server has had or awaited during this connection. No restore can have come since. */
+  /** The files that the server has had or awaited during this connection. No restore has come since, unless that is dead. */
   readonly #confirmed = new Set<string>();
   /** When all rooms are due, when the pause ends, and when lost writes have had their time. */
   #allDueMs = Infinity;
@@ -138,14 +138,16 @@ export class Review {
     return this.#judge(this.unconfirmedOwn(), false, signal);
   }
 
-  /** The user's own cached files that the server has not confirmed during this connection. */
-  unconfirmedOwn(): Entry[] {
+  /** The user's own cached files. */
+  own(): Entry[] {
     const { catalog, user } = this.#context;
     const owner = user();
-    return catalog.list(
-      ({ state, path, ref }) =>
-        state === 'cached' && !this.#confirmed.has(path) && (!owner || isOwnerOf(owner, ref.id)),
-    );
+    return catalog.list((it) => it.state === 'cached' && (!owner || isOwnerOf(owner, it.ref.id)));
+  }
+
+  /** Those of them that the server has not confirmed during this connection. */
+  unconfirmedOwn(): Entry[] {
+    return this.own().filter(({ path }) => !this.#confirmed.has(path));
   }
 
   async #reviewOpened(signal: AbortSignalLike): Promise<void> {
@@ -295,7 +297,9 @@ export class Review {
   /** These may be the only copies. The server is asked again after the outbox, so no write can pass between the two unseen. */
   async #removeUnused(entries: readonly Entry[], signal: AbortSignalLike): Promise<void> {
     if (entries.length === 0) return;
-    const { catalog, outbox, hasUnverifiedWrites } = this.#context;
+    const { catalog, outbox, hasUnverifiedWrites, makeRoundTrip } = this.#context;
+    // Otherwise a restored server may have denied the files, while the session knows of no restore.
+    await makeRoundTrip();
     const mayReturn = hasUnverifiedWrites();
     const needsAll = mayReturn || !entries.every(hadRecord);
     const everWritten = needsAll ? await idsInWrites(outbox, 'all') : undefined;

@@ -14,6 +14,7 @@ import type { PublisherOptions } from './publisher.ts';
 import { Refusals } from './refusals.ts';
 import { FrontRoom } from './room.ts';
 import type { FrontContext } from './room.ts';
+import { RoundTrips } from './round-trips.ts';
 import { originOfRepeated } from './seen-rows.ts';
 import { ShownOffsets } from './shown-offsets.ts';
 import { SignOutCheck } from './sign-out-check.ts';
@@ -97,6 +98,7 @@ export class RoomFront implements Store<RoomsSnapshot> {
     this.#context = {
       ...{ clock, wants, mirror, publisher, refusals, report },
       files: this.files,
+      roundTrips: new RoundTrips(wants),
       shownOffsets: new ShownOffsets(),
       status: () => this.#status,
       user: () => this.#status.user,
@@ -208,9 +210,10 @@ export class RoomFront implements Store<RoomsSnapshot> {
   }
 
   #detach(): void {
-    const { wants, mirror } = this.#context;
+    const { wants, mirror, roundTrips } = this.#context;
     this.#link = undefined;
     wants.detach();
+    roundTrips.hear();
     mirror.delays = [];
     if (mirror.unverified === 'newest') mirror.setUnverified('older');
     if (this.#status.connection !== 'online') return;
@@ -231,8 +234,11 @@ export class RoomFront implements Store<RoomsSnapshot> {
         if (this.#closing === undefined) this.#status = message.status;
         if (message.status.connection !== 'connecting') this.#versions.noteTried();
         this.#context.mirror.setUnverified(message.unverified);
+        this.#context.roundTrips.hear(message);
         this.#signOutCheck.hear(message);
         return this.#changed();
+      case 'round trip':
+        return this.#context.roundTrips.answered(message.id);
       case 'writes':
         return this.#context.mirror.apply(message);
       case 'delays':

@@ -16,6 +16,7 @@ import { PresenceStore, toJson } from './presence.ts';
 import type { Publisher } from './publisher.ts';
 import type { Refusals } from './refusals.ts';
 import { Replay } from './replay.ts';
+import type { RoundTrips } from './round-trips.ts';
 import { RowsStore } from './rows.ts';
 import { noteSeen } from './seen-rows.ts';
 import { TimelineStore, checkCount } from './timeline.ts';
@@ -28,6 +29,7 @@ export interface FrontContext extends Omit<RoomContext, 'name' | 'begin' | 'ende
   readonly publisher: Publisher;
   readonly refusals: Refusals;
   readonly files: FilesHook;
+  readonly roundTrips: RoundTrips;
   isClosed(): boolean;
   /** Returns the same description for the same name. */
   topicOf(topic: api.Readable<unknown> | api.Writable<never>): AnyTopic;

@@ -35,11 +35,9 @@ export class SignOutCheck {
     // If the code for files starts later, the caller counts them.
     const files = this.#front.files.part;
     const lanes = await publisher.keptLanes();
-    // A page may open its rooms only to sign out, or a restored server may be back while it waits for its next attempt.
-    const isEarly = status().connection !== 'online' && lanes.length > 0;
     // A database can be restored while the connection lasts.
     const hasCalls = lanes.some((it) => it.hasCalls);
-    const isUnheard = (isEarly || hasCalls || mirror.unverified) && (await this.#verify(hasCalls));
+    const isUnheard = (lanes.length > 0 || mirror.unverified) && (await this.#verify(hasCalls));
     // The files take some seconds, in which the session may give up on a database, or lose its connection.
     const check = status().connection === 'online' ? this.#told?.check : undefined;
     const ofFiles = await files?.verify();
@@ -55,29 +53,36 @@ export class SignOutCheck {
     };
   }
 
-  /** Resolves with whether the session has yet to take the request to ask about calls. */
+  /** Resolves with whether the page is online, but has had no answer on its connection since this call. */
   async #verify(hasCalls: boolean): Promise<boolean> {
-    const { clock, mirror, wants, status } = this.#front;
+    const { clock, mirror, wants, status, roundTrips } = this.#front;
     const timer = new Timer(clock);
     let failedBefore: number | undefined;
-    let checksBefore: number | undefined;
+    let trip: 'due' | 'open' | 'answered' = 'due';
+    const onEnd = (isAnswered: boolean): void => {
+      trip = isAnswered ? 'answered' : 'due';
+      if (isAnswered) this.#waiting.check();
+    };
     timer.set(VERIFY_MS, () => this.#waiting.check());
     const ending = this.#waiting.until(() => {
       const { connection } = status();
-      const { failedAttempts, callChecks } = this.#told ?? {};
+      const { failedAttempts, check } = this.#told ?? {};
       const isOnline = connection === 'online';
-      // The present attempt may hang. A new tab can ask for another only when it has heard from the session.
+      // The present attempt may hang, or a restored server may be back before the next one.
+      // A new tab can ask for another only when it has heard from the session.
       if (!isOnline && failedBefore === undefined && failedAttempts !== undefined) {
         failedBefore = failedAttempts;
         wants.send({ type: 'resume' });
       }
       // A check lasts only as long as its connection.
-      if (!isOnline) checksBefore = undefined;
-      else if (hasCalls && checksBefore === undefined && callChecks !== undefined) {
-        checksBefore = callChecks;
-        wants.send({ type: 'verify calls' });
+      if (!isOnline) trip = 'due';
+      else if (trip === 'due' && check) {
+        // The answer to the round trip also shows that the session has taken this request.
+        if (hasCalls) wants.send({ type: 'verify calls' });
+        trip = 'open';
+        roundTrips.begin(onEnd);
       }
-      const isUnheard = checksBefore !== undefined && checksBefore === callChecks;
+      const isUnheard = trip === 'open';
       const asks = isOnline && (isUnheard || mirror.unverified);
       if (asks) wants.send({ type: 'verify', isForAll: true });
       const isRetrying =

@@ -82,8 +82,6 @@ const probeOf = ({ probes, failed }: Round): string | undefined =>
 export class Recovery {
   /** How many rooms are not verified since a loss was found. It outlasts the connection. */
   roomsAtRisk: number;
-  /** How often `doubtCalls` has been called. */
-  callChecks = 0;
   readonly #context: RecoveryContext;
   readonly #delays: Delays;
   readonly #pacing: Timer;
@@ -198,7 +196,6 @@ export class Recovery {
 
   /** For a sign-out, which cannot wait until a bridge has noticed that a database was restored. */
   doubtCalls(): void {
-    this.callChecks++;
     const { lanes, lastReceipts } = this.#context.outbox;
     const withCalls = [...lanes.values()].filter((it) => it.hasCalls);
     for (const { room } of [...withCalls, ...lastReceipts.filter((it) => it.isCall)]) {
@@ -298,7 +295,7 @@ export class Recovery {
   get #news(): string {
     // Only a sign-out needs to hear of each room.
     const due = this.#round?.isHurried && this.#round.due.size;
-    return `${this.unverified}${this.roomsAtRisk} ${this.callChecks} ${due || 0}`;
+    return `${this.unverified}${this.roomsAtRisk} ${due || 0}`;
   }
 
   #tell(): void {

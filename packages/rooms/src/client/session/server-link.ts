@@ -60,6 +60,8 @@ interface Attempt {
   unsentBytes: number;
   /** What has come before the user and the app were admitted. */
   readonly earlyAnswers: [FromServer, Uint8Array][];
+  /** One for each ping that waits for its pong, in their order. */
+  readonly onPongs: (() => void)[];
   liveness?: Liveness;
   helloAtMs?: number;
   hasHeard?: boolean;
@@ -97,7 +99,7 @@ const UNSENT_BYTES_MAX = 4096;
 const EARLY_ANSWERS_MAX = 100;
 const PATIENCE_MAX = 16;
 const EARLIER_NAME_LENGTH_MAX = 16 * 1024;
-const ANSWERED = new Set(['write', 'join', 'follow', 'older', 'count', 'read', 'check', 'verify']);
+const ANSWERED = new Set('write join follow older count read check verify ping'.split(' '));
 const LAST_ANSWERS = new Set(['done', 'checked', 'verified', 'reviewed', 'failed']);
 
 export class ServerLink {
@@ -204,6 +206,13 @@ export class ServerLink {
     };
   }
 
+  /** Does nothing while the link is not online. `onPong` is not called if the connection ends first. */
+  ping(onPong = (): void => {}): void {
+    if (!this.welcome) return;
+    this.#attempt!.onPongs.push(onPong);
+    this.#send({ type: 'ping' });
+  }
+
   close(): void {
     this.#state.send('client.closed');
   }
@@ -219,6 +228,7 @@ export class ServerLink {
     const attempt: Attempt = (this.#attempt = {
       startedAtMs,
       earlyAnswers: [],
+      onPongs: [],
       unsent: [],
       unsentBytes: 0,
     });
@@ -323,6 +333,8 @@ export class ServerLink {
         return this.#dismissed(attempt, message);
       case 'ping':
         return this.#send({ type: 'pong' });
+      case 'pong':
+        return attempt.onPongs.shift()?.();
       case 'renew':
         return void this.#renew(attempt);
     }
@@ -392,7 +404,7 @@ export class ServerLink {
       isWaiting: hasUnanswered,
       ping: () => {
         // A server that owes an answer has to show that it runs.
-        if (hasUnanswered() || !attempt.connection!.ping?.()) this.#send({ type: 'ping' });
+        if (hasUnanswered() || !attempt.connection!.ping?.()) this.ping();
       },
       onSilent: () => {
         this.#patience = Math.min(PATIENCE_MAX, 2 * this.#patience);

@@ -257,6 +257,8 @@ export class RoomSession {
         return this.#recovery.hurry(message.isForAll);
       case 'verify calls':
         return this.#recovery.doubtCalls();
+      case 'round trip':
+        return this.#server.ping(() => messages.add(message));
       case 'resume':
         return this.wake();
     }
@@ -337,7 +339,6 @@ export class RoomSession {
       unverified: this.#recovery.unverified,
       roomsAtRisk: this.#recovery.roomsAtRisk,
       check: this.#recovery.progress,
-      callChecks: this.#recovery.callChecks,
       failedAttempts,
     };
   }
