@@ -271,6 +271,8 @@ export type FromServer =
       highMs?: number | undefined;
       /** All topics of the app. */
       topics?: readonly string[];
+      /** Among how many partitions each of them divides its rooms. Only a server of an earlier release leaves it out. */
+      partitions?: readonly number[];
       /** The versions of the topics and tables whose newer rows this server would leave out, because of a view or an index. */
       versions?: Readonly<Record<string, number>> | undefined;
       /** Of the topics and tables that are past version 1. Only a server of an earlier release leaves it out. */

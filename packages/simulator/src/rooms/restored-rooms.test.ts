@@ -2,7 +2,8 @@
 import { linkDirectly } from '@odradek/rooms/client';
 import type { RoomFront, StorageTransaction, ToFront } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
-import { backUp } from '../testing/backups.ts';
+import { partitionOfRoom } from '@odradek/rooms';
+import { backUp, backUpTopic } from '../testing/backups.ts';
 import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
 import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
@@ -464,7 +465,7 @@ describe('if the page has not noticed that its connection is dead', () => {
 
 describe('with more than 1,000 rooms', () => {
   /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
-  async function startWithForgotten(intact: number) {
+  async function startWithForgotten(intact: number, partition?: number) {
     const { world } = await startTestWorld();
     const page = new ClientPage(world, 'ann');
     const front = page.front();
@@ -475,7 +476,9 @@ describe('with more than 1,000 rooms', () => {
     };
     await page.lead();
     await write(0, intact);
-    const restore = await backUp(world);
+    const restore = await (partition === undefined
+      ? backUp(world)
+      : backUpTopic(world, 'messages', partition));
     for (let n = intact; n < 5; n++) await write(n, n + 1);
     await write(Math.max(5, intact), 1005);
     const { bytes } = (await page.storage.transact('read', (it) => it.get('kept head', 0))) as {
@@ -501,6 +504,14 @@ describe('with more than 1,000 rooms', () => {
     const { reconnect } = await startWithForgotten(3);
     expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room: roomOf(4) }]);
     expect(await reconnect()).toEqual([]);
+  });
+
+  it.each([0, 1])('so it is if only the partition %i has lost records', async (partition) => {
+    const { reconnect } = await startWithForgotten(0, partition);
+    const room = numbers(5)
+      .map(roomOf)
+      .findLast((it) => partitionOfRoom(it, 2) === partition);
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room }]);
   });
 
   it('nothing is reported if the restore has lost only later writes', async () => {

@@ -16,14 +16,20 @@ export async function whileStopped(world: RoomsWorld, work: () => Promise<void>)
 const folderOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 /**
- * Returns the function that takes one topic back to its present records, while all others keep theirs.
+ * Returns the function that takes one topic, or one of its partitions, back to its present records, while all others keep theirs.
  * An unclean election on Apache Kafka has that result, and so does a restore of single topics.
  */
-export async function backUpTopic(world: RoomsWorld, topic: string): Promise<() => Promise<void>> {
+export async function backUpTopic(
+  world: RoomsWorld,
+  topic: string,
+  partition?: number,
+): Promise<() => Promise<void>> {
   const { disk } = world.brokers[0]!;
   // With later checkpoints the broker would notice the loss, and refuse the partition.
   const isOfTopic = ({ name }: { readonly name: string }): boolean =>
-    folderOf(name).replace(/-\d+$/, '') === topic || /^[^/]*checkpoint$/.test(name);
+    (partition === undefined
+      ? folderOf(name).replace(/-\d+$/, '') === topic
+      : folderOf(name) === `${topic}-${partition}`) || /^[^/]*checkpoint$/.test(name);
   const files = new Map<string, Uint8Array>();
   await whileStopped(world, async () => {
     const volume = disk.memory.mount();

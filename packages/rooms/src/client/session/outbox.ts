@@ -11,7 +11,7 @@ import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, LastReceipt, StoredWrite } from '../storage/format.ts';
 import { readWrite, withHeld } from '../storage/held-writes.ts';
 import { KeptWrites, isVoided } from '../storage/kept-writes.ts';
-import type { Review } from '../storage/kept-writes.ts';
+import type { Partitions, Review } from '../storage/kept-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
 import { Chore } from './chore.ts';
 import type { ChoreHost } from './chore.ts';
@@ -31,6 +31,7 @@ export interface OutboxOptions extends ChoreHost {
   readonly connection: () => number;
   /** The space for accepted writes. */
   readonly keptBytes: number;
+  readonly partitions: Partitions;
 }
 
 /** What the server has said about the kept writes of a lane. */
@@ -95,7 +96,7 @@ export class Outbox {
     this.#cancelled = head.cancelled;
     this.lastUndone = head.lastUndone ?? 0;
     this.hasLoss = head.hasLoss;
-    this.#kept = new KeptWrites(lanes, options.keptBytes, lastReceipts);
+    this.#kept = new KeptWrites(lanes, options.keptBytes, options.partitions, lastReceipts);
     this.#reading = new Chore(options, () => this.#read());
     this.#saving = new Chore(options, () => this.#save());
     for (const write of writes) this.#placeOf(write).set(write.sequence, write);

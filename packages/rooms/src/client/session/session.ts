@@ -22,7 +22,7 @@ import { Recovery } from './recovery.ts';
 import { Reviewer } from './reviewer.ts';
 import { RoomTable } from './room-table.ts';
 import { Sender } from './sender.ts';
-import { ServerLink } from './server-link.ts';
+import { ServerLink, type Welcome } from './server-link.ts';
 import { Cache } from './cache.ts';
 
 /** Can make the writes of a room wait. */
@@ -69,6 +69,10 @@ const COPY_BYTES = 64 * 2 ** 20;
 const REPORT_MS = 5_000;
 const REPORTS_MAX = 100;
 const LIMITED_DELAYS = ['RateLimited', 'AwaitsLostWrite'];
+const UNPLACED: Failure = {
+  errorName: 'ServerOutdated',
+  reason: 'with writes in so many rooms, a loss may go unnoticed until the server is updated',
+};
 
 export class RoomSession {
   readonly #options: SessionOptions;
@@ -86,6 +90,7 @@ export class RoomSession {
   readonly #leaveGate: (() => void) | undefined;
   #user: PublicUser | undefined;
   #patterns: string | undefined;
+  #lastWelcome: Welcome | undefined;
   #connection: ConnectionStatus['connection'] = 'connecting';
   #closing: Promise<void> | undefined;
 
@@ -114,9 +119,11 @@ export class RoomSession {
       fallBack: options.fallBack,
       owner: () => this.#owner(),
       guesses: () => this.#rooms.guesses(),
-      admit: async ({ user, app, patterns }): Promise<void> => {
+      admit: async (welcome): Promise<void> => {
+        const { user, app, patterns } = welcome;
         await this.#admit(user, JSON.stringify(patterns));
         await admitApp(context, this.#rooms, this.#storage, app, options.address);
+        this.#lastWelcome = welcome;
       },
       onOtherUser: (user) => void Promise.resolve(onUser?.(user, false)).catch(() => {}),
       hasUnanswered: () => sender.hasUnanswered,
@@ -145,6 +152,13 @@ export class RoomSession {
       onTakenBack: (key) => reviewer.request(key),
       connection: () => this.#cache.stampAt(-1, 0).connection,
       keptBytes: copyBytes / 4,
+      partitions: {
+        countOf: (topic) => {
+          const { topics = [], partitions } = this.#lastWelcome ?? {};
+          return partitions?.[topics.indexOf(topic)];
+        },
+        onUnplaced: () => this.#report(UNPLACED),
+      },
     }));
     // Other stores do not wait for lost or cancelled writes. If these waited, two stores could wait for each other.
     const mustWait = ({ room, sequence, timestampMs, acceptedMs }: StoredWrite): boolean =>
@@ -343,13 +357,13 @@ export class RoomSession {
     };
   }
 
-  #report({ errorName, reason }: Failure, room: string): void {
+  #report({ errorName, reason }: Failure, room?: string): void {
     const [key, nowMs] = [`${room}|${errorName}`, this.#options.clock.monotonicMs()];
     const isRepeat = nowMs - (this.#reportedAtMs.get(key) ?? -Infinity) < REPORT_MS;
     if (isRepeat && errorName !== 'RecordsLost') return;
     if (this.#reportedAtMs.size >= REPORTS_MAX) this.#reportedAtMs.clear();
     this.#reportedAtMs.set(key, nowMs);
-    this.#broadcast({ type: 'error', failure: { errorName, reason }, room });
+    this.#broadcast({ type: 'error', failure: { errorName, reason }, ...(room && { room }) });
   }
 
   #broadcast(message: ToFront): void {

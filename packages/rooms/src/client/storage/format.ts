@@ -212,10 +212,10 @@ export interface KeptLane {
   readonly keptAtMs: number;
 }
 
-/** The newest receipt in the lanes of a topic that were forgotten because there were too many (last-receipts.ts). */
+/** The newest receipt in the lanes of a partition that were forgotten because there were too many (last-receipts.ts). */
 export interface LastReceipt extends Pick<KeptLane, 'room' | 'topic' | 'keptAtMs'> {
   readonly receipt: Receipt;
-  /** Whether it is the newest `droppedCall` instead. */
+  /** Whether it is the topic's newest `droppedCall` instead. */
   readonly isCall: boolean;
 }
 

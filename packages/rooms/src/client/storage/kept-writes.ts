@@ -17,12 +17,21 @@ const WRITE_BYTES = 200;
  * older lane without writes is forgotten instead.
  */
 const LANES_MAX = 1_000;
+/** The limit for the lanes of a topic whose partitions no server has told. The writes alone can fill about as many. */
+const UNPLACED_LANES_MAX = 100_000;
 /** So many writes expire in one transaction, which keeps new ones waiting. */
 const EXPIRED_MAX = 500;
 const EMPTY: KeptHead = { first: 0, next: 0, bytes: 0 };
 const NEW_LANE: Partial<KeptLane> = { restartedMs: 0 };
 
 export type Review = MessageOf<FromServer, 'reviewed'> & { readonly edited: readonly RoomRecord[] };
+
+export interface Partitions {
+  /** Undefined if no server has told it. */
+  countOf(topic: string): number | undefined;
+  /** A lane had to be forgotten without that number, so its loss may go unnoticed. */
+  onUnplaced(): void;
+}
 
 type LaneChanges = Map<string, KeptLane | undefined>;
 
@@ -55,15 +64,18 @@ export class KeptWrites {
   /** By `laneKeyOf`, the places of the writes up to `after`. Some of them may be empty by now. */
   index: { after: number; readonly places: Map<string, Set<number>> } | undefined;
   readonly #budgetBytes: number;
+  readonly #partitions: Partitions;
 
   constructor(
     lanes: readonly KeptLane[],
     budgetBytes: number,
+    partitions: Partitions,
     lastReceipts: readonly LastReceipt[] = [],
   ) {
     this.lastReceipts = lastReceipts;
     this.lanes = new Map(lanes.map((lane) => [laneKeyOf(lane), lane]));
     this.#budgetBytes = budgetBytes;
+    this.#partitions = partitions;
   }
 
   /** Newest first. */
@@ -182,11 +194,11 @@ export class KeptWrites {
     const droppedCall = dropped && lane.droppedCall;
     const rest = newest && { ...lane, newest, oldest, dropped, droppedCall };
     const changes: LaneChanges = new Map([[laneKeyOf(lane), rest]]);
-    if (!rest || !isEmpty(rest) || this.lanes.size <= LANES_MAX)
+    if (!rest || !isEmpty(rest) || !this.#mayForget(rest))
       return this.#change(transaction, changes);
     const forgotten = this.#oldestEmpty(rest);
     changes.set(laneKeyOf(forgotten), undefined);
-    return this.#change(transaction, changes, withForgotten(this.lastReceipts, forgotten));
+    return this.#change(transaction, changes, this.#withForgotten(this.lastReceipts, forgotten));
   }
 
   removeLastReceipt(transaction: StorageTransaction, last: LastReceipt): () => void {
@@ -194,11 +206,22 @@ export class KeptWrites {
     return this.#change(transaction, new Map(), others);
   }
 
+  #mayForget({ topic }: KeptLane): boolean {
+    const { size } = this.lanes;
+    return size > LANES_MAX && (size > UNPLACED_LANES_MAX || !!this.#partitions.countOf(topic));
+  }
+
+  #withForgotten(all: readonly LastReceipt[], lane: KeptLane): readonly LastReceipt[] {
+    const count = this.#partitions.countOf(lane.topic);
+    if (!count) this.#partitions.onUnplaced();
+    return withForgotten(all, lane, count ?? 1);
+  }
+
   /** A restore loses the newest writes, so the receipt of this lane is the least likely to be needed. */
   #oldestEmpty(emptied: KeptLane): KeptLane {
     let oldest = emptied;
     for (const lane of this.lanes.values())
-      if (isEmpty(lane) && lane.keptAtMs < oldest.keptAtMs) oldest = lane;
+      if (isEmpty(lane) && lane.keptAtMs < oldest.keptAtMs && this.#mayForget(lane)) oldest = lane;
     return oldest;
   }
 
@@ -232,10 +255,10 @@ export class KeptWrites {
     }
     for (const write of removed) {
       const [key, lane] = [laneKeyOf(write), laneOf(laneKeyOf(write))];
-      const goes = lane?.newest[0] === write.receipt[0] && this.lanes.size > LANES_MAX;
+      const goes = lane?.newest[0] === write.receipt[0] && this.#mayForget(lane);
       const droppedCall = write.isOutside ? write.receipt : lane?.droppedCall;
       const rest = lane && { ...lane, dropped: write.receipt, droppedCall };
-      if (goes) lastReceipts = withForgotten(lastReceipts, rest!);
+      if (goes) lastReceipts = this.#withForgotten(lastReceipts, rest!);
       changes.set(key, goes ? undefined : rest);
     }
     for (const key of expiryMs === undefined ? [] : this.lanes.keys())

@@ -49,7 +49,7 @@ type Welcome = MessageOf<FromServer, 'welcome'>;
 type Personal = 'type' | 'user' | 'member' | 'app' | 'nowMs' | 'highMs';
 
 /** The other fields in JSON, from the comma in front of them to the closing brace. */
-export function welcomeEndOf({ app, pageLimits }: Services): string {
+export function welcomeEndOf({ app, logs, pageLimits }: Services): string {
   const common: Omit<Welcome, Personal> = {
     rows: [...app.topics.values()].flatMap(({ name, keep }) => (keep === 'latest' ? name : [])),
     heartbeatMs: HEARTBEAT_MS,
@@ -60,6 +60,7 @@ export function welcomeEndOf({ app, pageLimits }: Services): string {
     takesEarly: true,
     takesCopies: app.hasFiles || undefined,
     topics: [...app.topics.keys()],
+    partitions: Array.from(app.topics.keys(), (topic) => logs.partitionCountOf(topic)),
     ...versionsOf(app),
     patterns: app.mutatedTopics?.size ? app.viewed : undefined,
   };

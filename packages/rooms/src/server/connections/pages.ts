@@ -26,7 +26,6 @@ export class Pages implements PageList {
   readonly ready: Promise<void>;
   readonly alarms: Alarms;
   readonly frameLimits: PageList['frameLimits'];
-  readonly welcomeEnd: string;
   usedMs = -Infinity;
   /** A server that shares the partitions replaces it. */
   roomsOf: PageList['roomsOf'] = (page, writer) => new PageRooms(page, writer);
@@ -35,6 +34,7 @@ export class Pages implements PageList {
   readonly #strangers = new Set<PageConnection>();
   readonly #byUser = new Map<string, readonly PageConnection[]>();
   readonly #byWriter = new Map<string, PageConnection>();
+  #welcomeEnd: string | undefined;
   #admitted = 0;
   #isClosed = false;
 
@@ -47,7 +47,6 @@ export class Pages implements PageList {
     const bodyBytes = services.app.limits.recordBytes + BODY_TOLERANCE_BYTES;
     const messageBytes = MESSAGE_BYTES_MAX + nameBytesMaxOf(services.app.limits);
     this.frameLimits = { messageBytes, bodyBytes };
-    this.welcomeEnd = welcomeEndOf(services);
     // The host decides what a failed start means.
     ready
       .then(() =>
@@ -58,6 +57,11 @@ export class Pages implements PageList {
         ),
       )
       .catch(() => {});
+  }
+
+  /** Only once the server is ready. */
+  get welcomeEnd(): string {
+    return (this.#welcomeEnd ??= welcomeEndOf(this.services));
   }
 
   /** Whether any page has been welcomed. */
