@@ -151,6 +151,21 @@ describe('an upload', () => {
     expect(server.counts.asked).toBe(asked);
   });
 
+  it('begins on a full device once the borrowed url of its draft is confirmed', async () => {
+    const bob = openDevice(server, 'bob', undefined, 'ws://app.test/bus');
+    const setAddresses = (...addresses: string[]): Promise<void> =>
+      bob.outbox.transact('strict', async (all) => all.put('app', 0, { addresses }));
+    bob.setOnline(false);
+    await setAddresses('ws://app.test/bus?1');
+    const file = await bob.attach(10);
+    await setAddresses('ws://app.test/bus', 'ws://app.test/bus?1');
+    bob.storage.quota = 0;
+    server.expect(file);
+    bob.setOnline(true);
+    await server.pass(5);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
   it('counts for a sign-out if the connection that has confirmed it is dead', async () => {
     await uploaded(10);
     ann.socket.isDead = true;

@@ -155,7 +155,12 @@ export class SmallStorage implements RoomStorage {
     );
 }
 
-export function openDevice(server: TestServer, user: string, storage = new SmallStorage()) {
+export function openDevice(
+  server: TestServer,
+  user: string,
+  storage = new SmallStorage(),
+  address?: string,
+) {
   const { clock, random } = server;
   const errors: unknown[] = [];
   const urls = new Map<string, TestBlob>();
@@ -164,6 +169,7 @@ export function openDevice(server: TestServer, user: string, storage = new Small
     clock,
     random,
     storage: outbox,
+    files: address === undefined ? undefined : { address },
     onError: (error) => errors.push(error),
   });
   const socket = { isDead: false };

@@ -220,6 +220,8 @@ export class PageRooms implements Omit<Rooms, typeof Symbol.asyncDispose> {
       files: {
         ...files,
         address: host.address,
+        dial: host.dial,
+        dialAt: host.dialAt,
         credentials: options.credentials && data.guard.credentials,
         async isOwnApp() {
           if (claim.unconfirmed) await assertOwnApp(storage, claim, true);

@@ -45,7 +45,12 @@ export async function storeDraft(
     }
     const content = { type: fileTypeOf(blob.type), size, hash: hashOfBlocks(digests) };
     const ref = { id: newFileId(random, owner, { room, ...content }), name, ...content };
-    await writer.commit(roomFileOf(room, ref), { state: 'draft', isKept: false });
+    const madeAt = await context.borrowed.madeAt();
+    await writer.commit(roomFileOf(room, ref), {
+      state: 'draft',
+      isKept: false,
+      ...(madeAt && { madeAt }),
+    });
     return ref;
   } catch (error) {
     await writer.abandon();

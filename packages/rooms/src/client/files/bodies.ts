@@ -37,7 +37,7 @@ export class BodyWriter {
   }
 
   /** Gives the body its entry. If another tab has stored the file meanwhile, that copy stays. */
-  async commit(file: RoomFile, fields: Pick<Entry, 'state' | 'isKept'>): Promise<void> {
+  async commit(file: RoomFile, fields: Pick<Entry, 'state' | 'isKept' | 'madeAt'>): Promise<void> {
     const { catalog, clock, outbox } = this.#context;
     const body = this.#body;
     await this.#space.keepReserve(file.ref.size);

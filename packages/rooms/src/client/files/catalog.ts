@@ -117,7 +117,7 @@ export class Catalog {
       const hadRecord = !isNewToApp && (entry.hadRecord === true || entry.state !== 'draft');
       const usedAtMs = this.#options.clock.wallTimeMs();
       const isWithheld = entry.isWithheld === true && event === 'reference.lost';
-      return { ...entry, state, failure, hadRecord, usedAtMs, isWithheld };
+      return { ...entry, state, failure, hadRecord, usedAtMs, isWithheld, madeAt: undefined };
     };
     const decideAndNote: Decide = async (before, transaction) => {
       const after = decide(before);

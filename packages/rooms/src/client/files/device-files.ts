@@ -12,6 +12,7 @@ import { MemoryStorage } from '../storage/memory-storage.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import { storeDraft, type Attachment } from './attach.ts';
+import { BorrowedDrafts } from './borrowed-drafts.ts';
 import { Catalog } from './catalog.ts';
 import type { FilesContext } from './context.ts';
 import { Drafts } from './drafts.ts';
@@ -265,6 +266,7 @@ export class DeviceFiles implements FilesPart {
     });
     return {
       ...{ clock, blobs, server, storage, catalog, tabs, report },
+      borrowed: new BorrowedDrafts(this.#front, catalog),
       tags: new RoomTags(this.#front),
       random: files.random,
       outbox: files.outbox,

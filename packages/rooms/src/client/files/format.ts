@@ -2,6 +2,7 @@
 import { fileKeyOf } from '../../files/identity.ts';
 import type { FileRef } from '../../files/reference.ts';
 import type { Failure } from '../errors.ts';
+import type { MadeAt } from '../storage/format.ts';
 import type { EntryState } from './entry.machine.ts';
 import { CACHED, UNSENT } from './hook.ts';
 
@@ -41,6 +42,8 @@ export interface Entry extends RoomFile {
   readonly hadRecord?: boolean;
   /** How many takeovers the storage had had when the file came, or was last judged (takeover.ts). Absent for 0. */
   readonly takeovers?: number;
+  /** The address at which a draft was attached, until that is known to lead to the storage's app (borrowed-drafts.ts). */
+  readonly madeAt?: MadeAt | undefined;
   /** Whether the bytes are stored but not shown, because the server denies the file and a restore may be the cause. */
   readonly isWithheld?: boolean;
 }

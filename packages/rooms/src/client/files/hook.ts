@@ -1,14 +1,17 @@
 /** All that the rest of the client knows about files. Every page downloads this module, and none of the others in this folder. */
-import type { Random } from '@odradek/ports';
+import type { Connection, Random } from '@odradek/ports';
 import type { ToFront } from '../link.ts';
+import type { Addresses } from '../session/other-address.ts';
 import { countRooms, readHead } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import type { Unsent } from '../unsent.ts';
 
 /** Where a client sends and stores its files. Without `storageName` and `storage`, they stay in memory. */
-export interface FileHome {
+export interface FileHome extends Pick<Addresses, 'dialAt'> {
   /** That of the WebSocket. */
   readonly address: string;
+  /** Opens such a socket. Only a client whose storage can have several addresses needs it. */
+  readonly dial?: () => Promise<Connection>;
   readonly credentials?: (() => Promise<string>) | undefined;
   /** Replaces the global `fetch`, whose type this package does not know. */
   readonly fetch?: unknown;

@@ -44,6 +44,7 @@ export async function askStatus(
   waitMs?: number,
 ): Promise<Answer[]> {
   await refuseEarlierFiles(context);
+  await context.borrowed.decideAll();
   throwIfAborted(signal);
   const own = files.filter(({ path }) => !isOfOtherApp(context.catalog.get(path)));
   const answers = await askServer(context, own, signal, waitMs);

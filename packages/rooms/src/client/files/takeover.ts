@@ -3,7 +3,7 @@ import { readTakeovers } from '../storage/takeovers.ts';
 import type { FilesContext } from './context.ts';
 import { isUnsent, type Entry } from './format.ts';
 
-const OTHER_APP = {
+export const OTHER_APP = {
   errorName: 'OtherApp',
   reason: 'it may have been attached for another app: call `retry` of its upload, or `discardFile`',
 } as const;

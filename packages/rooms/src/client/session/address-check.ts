@@ -3,35 +3,23 @@
  * whether the address leads to the app of the present connection, and then lets the write be sent or refuses it. The other
  * writes of its room wait meanwhile.
  */
-import type { Connection } from '@odradek/ports';
 import type { FencedStorage } from '../storage/fenced-storage.ts';
-import { APP, readApp, type MadeAt, type StoredWrite } from '../storage/format.ts';
+import type { StoredWrite } from '../storage/format.ts';
+import { noteRefused } from '../storage/takeovers.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
-import { askForApp } from './ask-server.ts';
-import { OTHER_APP, hasPathOf } from './own-app.ts';
+import { isOwnAddress, leadsToOwnApp } from './other-address.ts';
+import type { Addresses, DoubtedAddress } from './other-address.ts';
+import { OTHER_APP } from './own-app.ts';
 import type { Context } from './part.ts';
-import { changedNames, isIrrelevant, restoredAddress, storedFormOf } from './url-parameters.ts';
-
-/** So often an address may fail to answer while the session's own one does. */
-const SILENCES_MAX = 4;
-
-export interface Addresses {
-  /** What `dial` connects to, as `claimStorage` has got it. */
-  readonly address?: string | undefined;
-  /** As `dial`, for that address with another query. */
-  readonly dialAt?: ((address: string, overHttp?: boolean) => Promise<Connection>) | undefined;
-}
 
 type CheckContext = Pick<Context, 'clock' | 'random' | 'server' | 'outbox' | 'sender'>;
 
 /** The writes of one address. */
-interface Group {
-  readonly madeAt: MadeAt;
+interface Group extends DoubtedAddress {
   readonly writes: StoredWrite[];
   /** By room, the function that lets it send again. */
   readonly holds: Map<string, () => void>;
-  silences: number;
 }
 
 export class AddressCheck {
@@ -72,7 +60,7 @@ export class AddressCheck {
     const wasIdle = groups?.size === 0;
     for (const write of groups ? writes : []) {
       const { madeAt, room, heldIn } = write;
-      if (!madeAt || (!heldIn && this.#isOwn(madeAt))) continue;
+      if (!madeAt || (!heldIn && isOwnAddress(this.#addresses, madeAt))) continue;
       const group: Group = groups!.get(madeAt.address) ?? {
         madeAt,
         writes: [],
@@ -103,17 +91,15 @@ export class AddressCheck {
       // More writes may join the group meanwhile.
       for (let writes; (writes = group.writes.splice(0)).length > 0;) {
         if (isOwn) await outbox.confirmAddress(writes);
-        else for (const write of writes) sender.refuse(write, OTHER_APP);
+        // Without the note, the files of these writes are reported, too.
+        else
+          await this.#storage.transact('relaxed', (it) => noteRefused(it, writes)).catch(() => {});
         if (groups !== this.#groups) return;
+        if (!isOwn) for (const write of writes) sender.refuse(write, OTHER_APP);
       }
       groups.delete(address);
       this.#release(group);
     }
-  }
-
-  #isOwn(madeAt: MadeAt): boolean {
-    const { address } = this.#addresses;
-    return !!address && madeAt.address === storedFormOf(address);
   }
 
   #release({ holds }: Group): void {
@@ -123,40 +109,11 @@ export class AddressCheck {
     }
   }
 
-  /** It is false also if nothing can tell. Undefined means that it has to be tried again. */
-  async #leadsToOwnApp(group: Group): Promise<boolean | undefined> {
+  #leadsToOwnApp(group: Group): Promise<boolean | undefined> {
     const { clock, server } = this.#context;
-    const { address, dialAt } = this.#addresses;
-    const { madeAt } = group;
-    const { parameters } = madeAt;
     const ownId = server.welcome?.app?.id;
-    const app = await this.#storage.transact('read', readApp);
-    if (this.#isOwn(madeAt) || app.addresses.includes(madeAt.address)) return true;
-    if (!address || !parameters || !hasPathOf(app, madeAt.address)) return false;
-    const varies = (name: string): boolean => isIrrelevant(app, name);
-    const restored = restoredAddress(madeAt, address);
-    const lost = changedNames(parameters, restored);
-    if (!lost.every(varies)) return false;
-    if (restored === address) return true;
-    if (ownId && dialAt) {
-      const ask = (at: string): Promise<string | undefined> =>
-        askForApp({ clock, dial: () => dialAt(at, server.status.transport === 'http') });
-      const id = await ask(restored);
-      if (id === ownId) return true;
-      if (id) return this.#noteOtherApp();
-      // If the own address is silent too, the network has failed.
-      if ((await ask(address)) === undefined || ++group.silences < SILENCES_MAX) return undefined;
-    }
-    // A signature that was lost may be the reason for the silence.
-    return lost.length > 0 && changedNames(parameters, address).every(varies);
-  }
-
-  async #noteOtherApp(): Promise<false> {
-    const noting = this.#storage.transact('relaxed', async (transaction) =>
-      transaction.put(APP, 0, { ...(await readApp(transaction)), isQueryStrict: true }),
-    );
-    // A full storage must not hold up the room.
-    await noting.catch(() => {});
-    return false;
+    const overHttp = server.status.transport === 'http';
+    const asker = { ...this.#addresses, clock, storage: this.#storage, ownId, overHttp };
+    return leadsToOwnApp(asker, group);
   }
 }

@@ -95,7 +95,7 @@ export interface StoredApp {
 /** How often the storage has passed to what may be another app (takeovers.ts). */
 export interface Takeovers {
   readonly count: number;
-  /** The ids of the files that pending and refused writes referred to at the last time. */
+  /** The ids of the files that pending and refused writes referred to at the last time, and of writes that were refused for their address since. */
   readonly written: readonly string[];
 }
 

@@ -20,3 +20,15 @@ export async function prepareTakeover(transaction: StorageTransaction): Promise<
   const next: Takeovers = { count: count + 1, written: [...new Set(ids)].slice(-IDS_MAX) };
   return () => transaction.put(TAKEOVERS, 0, next);
 }
+
+/** These writes are about to be refused because of their address (files/borrowed-drafts.ts). */
+export async function noteRefused(
+  transaction: StorageTransaction,
+  writes: readonly StoredWrite[],
+): Promise<void> {
+  const ids = writes.flatMap(({ body }) => idsIn(body));
+  if (ids.length === 0) return;
+  const { count, written } = await readTakeovers(transaction);
+  const next: Takeovers = { count, written: [...new Set([...written, ...ids])].slice(-IDS_MAX) };
+  transaction.put(TAKEOVERS, 0, next);
+}
