@@ -65,3 +65,18 @@ it('refuses only the draft from before a takeover of eb204cf6', async () => {
   expect([server.counts.sent, server.statuses.get(data.later.key)]).toEqual([20, 'ready']);
   expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
 });
+
+it('refuses the draft from a borrowed url of 3437bd1f, unless a refused write refers to it', async () => {
+  type Data = Tables & Record<'alone' | 'written', RoomFile> & { outbox: Tables };
+  const data = await storedData<Data>('borrowed-drafts-3437bd1f');
+  const server = new TestServer();
+  const ann = openDevice(server, 'ann', await storageOf(data), 'ws://app.test/bus');
+  await ann.outbox.transact('strict', async (transaction) => {
+    for (const [method, table, key, value] of data.outbox.calls)
+      transaction[method](table, key, value);
+  });
+  server.expect(data.alone, data.written);
+  await server.pass(5);
+  expect([server.counts.sent, server.statuses.get(data.written.key)]).toEqual([20, 'ready']);
+  expect(ann.errors).toMatchObject([{ errorName: 'OtherApp' }]);
+});

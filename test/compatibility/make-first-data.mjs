@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|call-order|cancelled|dead-letters|device-files|drafts|dropped-call|earlier-writes|early-edits|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|former-event|gaps|handler-ids|hidden-default|high-time|hold|identities|indexes|integers|jms|journal|kept-writes|known-loss|landmarks|last-cancel|last-key|last-receipts|last-undone|leaps|left-premises|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|noted-proof|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|premises|previous|provenance|query-client|read-markers|relations|relied-writes|repeated-events|resent-attempt|resent-call|resent-count|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|spare-copy|stored-answers|streams|takeover|taking-back|token-claims|token-strict|totals|unadopted|undone-lanes|unfinished|unsent-defaults|users|versions|watches|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|borrowed-drafts|call-order|cancelled|dead-letters|device-files|drafts|dropped-call|earlier-writes|early-edits|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|former-event|gaps|handler-ids|hidden-default|high-time|hold|identities|indexes|integers|jms|journal|kept-writes|known-loss|landmarks|last-cancel|last-key|last-receipts|last-undone|leaps|left-premises|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|noted-proof|operator-edits|own-app|page-build|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|premises|previous|provenance|query-client|read-markers|relations|relied-writes|repeated-events|resent-attempt|resent-call|resent-count|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|spare-copy|stored-answers|streams|takeover|taking-back|token-claims|token-strict|totals|unadopted|undone-lanes|unfinished|unsent-defaults|users|versions|watches|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -14,6 +14,7 @@ import { brotliCompressSync, brotliDecompressSync } from 'node:zlib';
 import { makeAnswerSource } from './answer-source/make.mjs';
 import { clientDataMakers } from './client-data/make.mjs';
 import {
+  makeBorrowedDrafts,
   makeFileOrphans,
   makeFileReserve,
   makeTakeover,
@@ -1145,6 +1146,7 @@ const MAKERS = {
 
   restores: () => makeRestores(writeProgram),
   ...unnotedRestoreMakers(writeProgram),
+  'borrowed-drafts': () => makeBorrowedDrafts(writeProgram),
   takeover: () => makeTakeover(writeProgram),
   hold: () => makeHold(writeProgram),
   'missed-writes': () => makeMissedWrites(writeProgram),

@@ -86,3 +86,24 @@ export async function makeTakeover(writeProgram) {
   const later = await ann.attach(20);
   return { calls, outbox, earlier, later };
 }
+
+/** Two drafts from a borrowed url. A write that was refused for that url refers to the second. */
+export async function makeBorrowedDrafts(writeProgram) {
+  const { SmallStorage, TestServer, openDevice, noteRefused } = await import(
+    await writeProgram(`
+      export * from './test/rooms/devices/virtual-files.ts';
+      export { noteRefused } from './packages/rooms/src/client/storage/takeovers.ts';
+    `)
+  );
+  const calls = [];
+  const outbox = { calls: [] };
+  const storage = recorded(new SmallStorage(), calls);
+  const ann = openDevice(new TestServer(), 'ann', storage, 'ws://app.test/bus?shop=b');
+  const change = (work) => recorded(ann.outbox, outbox.calls).transact('strict', work);
+  ann.setOnline(false);
+  await change(async (it) => it.put('app', 0, { addresses: ['ws://app.test/bus'] }));
+  const alone = await ann.attach(10);
+  const written = await ann.attach(20);
+  await change((it) => noteRefused(it, [{ body: Buffer.from(JSON.stringify(written.ref)) }]));
+  return { calls, outbox, alone, written };
+}
