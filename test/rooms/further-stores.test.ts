@@ -336,13 +336,21 @@ describe('the records for `upstream` of two stores', () => {
   });
   const publish = (tab: Page, value: number) =>
     tab.evaluate(`app.opened.publish('orders', { key: 'k', value: ${value} }).then(() => {})`);
+  const sendersOf = (tab: Page) =>
+    tab.evaluate(`navigator.locks.query().then(({ held }) =>
+      held.filter(({ name }) => name.endsWith('/outbox')).length)`);
 
-  async function start(context: BrowserContext, room: string) {
+  /** @param isBlocked - the guest page has the right `upstream`, but cannot connect to it */
+  async function start(context: BrowserContext, room: string, isBlocked = false) {
     const cluster = await startBroker({ port: 0, httpPort: 0 });
-    const tab = await openWith(context, 'bus', 'ann', room, nowhere());
-    const guest = await openWith(context, 'bus', undefined, room, nowhere());
-    await statusOf(guest).toMatchObject({ connection: 'online' });
     const upstream = `${cluster.url!.replace('http', 'ws')}/kafka`;
+    const tab = await openWith(context, 'bus', 'ann', room, nowhere());
+    const guest = await context.newPage();
+    await guest.routeWebSocket(upstream, (socket) => socket.close());
+    await guest.goto(`${site.files.origin}/bus/`);
+    const options = JSON.stringify(isBlocked ? { upstream } : nowhere());
+    await guest.evaluate(`app.open(undefined, '${room}', ${options})`);
+    await statusOf(guest).toMatchObject({ connection: 'online' });
     return {
       ...{ tab, guest, upstream, [Symbol.asyncDispose]: () => cluster.stop() },
       async stored(count: number): Promise<unknown[]> {
@@ -366,19 +374,28 @@ describe('the records for `upstream` of two stores', () => {
     expect(await stored(6)).toEqual([0, 1, 2, 3, 4, 5]);
   });
 
+  it('are sent by a tab that reaches the server, if their sender has another `upstream`', async () => {
+    await using context = await patientContext(browser);
+    await using stage = await start(context, 'upstream-moved');
+    const { tab, guest, upstream } = stage;
+    await publish(tab, 0);
+    await tab.close();
+    // The guest page opens the first store for this record, and becomes its sender.
+    await guest.evaluate('app.opened.resume()');
+    await expect.poll(() => sendersOf(guest)).toBe(2);
+    const later = await openWith(context, 'bus', 'ann', 'upstream-moved', { upstream });
+    await later.evaluate('app.opened.flush()');
+    expect(await stage.stored(1)).toEqual([0]);
+  });
+
   it('do not wait for ever for a store that cannot send, and report that', async () => {
     await using context = await patientContext(browser);
-    await using stage = await start(context, 'upstream-stuck');
+    await using stage = await start(context, 'upstream-stuck', true);
     const { tab, guest, upstream, stored } = stage;
     // The guest page reaches no server. It stays the sender of its own store, but must have closed the other one.
     await tab.close();
     await guest.evaluate('app.opened.flush()');
-    await expect
-      .poll(() =>
-        guest.evaluate(`navigator.locks.query().then(({ held }) =>
-          held.filter(({ name }) => name.endsWith('/outbox')).length)`),
-      )
-      .toBe(1);
+    await expect.poll(() => sendersOf(guest)).toBe(1);
     await publish(guest, 0);
     const later = await site.visit(context, 'bus');
     await later.evaluate(`app.open('ann', 'upstream-stuck', {

@@ -11,6 +11,8 @@ export interface SharedSenderOptions {
   /** The name of the bus. */
   readonly name: string;
   readonly clock: Clock;
+  /** Is the same in all tabs that have the same `upstream`. */
+  readonly address: string;
   readonly begin: () => OutboxSender;
   readonly changed: () => void;
 }
@@ -36,12 +38,15 @@ export interface SenderProblems {
 }
 
 type SenderMessage =
-  | { readonly type: 'whoSends' }
+  /** A tab of an earlier release does not tell its address. */
+  | { readonly type: 'whoSends'; readonly address?: string }
   | ({ readonly type: 'sends' } & SenderProblems)
   | ({ readonly type: 'resume' } & ResumeOptions)
   /** For the mirror, which copies topics of the server (start-mirror.ts). */
   | { readonly type: 'topicFound'; readonly topic: string };
 
+/** A sender that has failed for so long gives way to a tab with another address. outbox-order.ts waits longer. */
+const FAILING_MS = 10_000;
 const NO_PROBLEMS: SenderProblems = { stalled: undefined, unauthenticated: undefined };
 
 export class SharedSender {
@@ -50,6 +55,7 @@ export class SharedSender {
   readonly #options: SharedSenderOptions;
   readonly #channel: TabChannel<SenderMessage, SenderMessage>;
   #sender: OutboxSender | undefined;
+  #failingSinceMs: number | undefined;
 
   constructor(options: SharedSenderOptions) {
     const lock = `odradek/${options.name}/outbox`;
@@ -58,7 +64,7 @@ export class SharedSender {
     this.election = new Election({
       lock,
       clock: options.clock,
-      ask: () => this.#channel.post({ type: 'whoSends' }),
+      ask: () => this.#channel.post({ type: 'whoSends', address: options.address }),
       work: (signal, ready) => (ready(), this.#send(signal)),
     });
   }
@@ -89,6 +95,8 @@ export class SharedSender {
     sender.actor.subscribe(({ value, context: { error } }) => {
       if (signal.aborted) return;
       if (error instanceof SenderFenced) return this.election.resign();
+      if (error === undefined) this.#failingSinceMs = undefined;
+      else this.#failingSinceMs ??= this.#options.clock.monotonicMs();
       const stalled = value === 'stalled' ? String(error) : undefined;
       const unauthenticated = error instanceof AuthenticationFailed ? error.message : undefined;
       if (stalled !== this.problems.stalled || unauthenticated !== this.problems.unauthenticated)
@@ -97,6 +105,7 @@ export class SharedSender {
     await whenAborted(signal);
     copies.close();
     this.#sender = undefined;
+    this.#failingSinceMs = undefined;
     await sender.close();
   }
 
@@ -106,10 +115,16 @@ export class SharedSender {
     this.#channel.post({ type: 'sends', ...problems });
   }
 
+  /** After a deploy, an old tab may have an address at which no server will ever answer again. */
+  #answer(address = this.#options.address): void {
+    const failingMs = this.#options.clock.monotonicMs() - (this.#failingSinceMs ?? Infinity);
+    this.#channel.post({ type: 'sends', ...this.problems });
+    if (address !== this.#options.address && failingMs >= FAILING_MS) this.election.resign();
+  }
+
   #receive(message: SenderMessage): void {
     if (message.type === 'resume') this.#sender?.resume({ acceptCluster: message.acceptCluster });
-    if (message.type === 'whoSends' && this.#sender !== undefined)
-      this.#channel.post({ type: 'sends', ...this.problems });
+    if (message.type === 'whoSends' && this.#sender !== undefined) this.#answer(message.address);
     if (message.type !== 'sends') return;
     this.election.heard();
     this.problems = { stalled: message.stalled, unauthenticated: message.unauthenticated };

@@ -81,13 +81,18 @@ export class Uplink {
     return new Uplink(options, server, outbox);
   }
 
-  private constructor({ name, local, stores }: UplinkOptions, server: Cluster, outbox: Outbox) {
+  private constructor(
+    { name, local, stores, upstream }: UplinkOptions,
+    server: Cluster,
+    outbox: Outbox,
+  ) {
     this.outbox = outbox;
     this.server = server;
     const gate = gateOf(this, server, stores);
     this.sender = new SharedSender({
       name,
       clock: local.host.clock,
+      address: JSON.stringify(parseUpstream(upstream)),
       begin: () => {
         const onTopicFound = (topic: string): void => this.sender.announce(topic);
         const sender = new OutboxSender(local, server, { mayCreateTopics: true, onTopicFound });
