@@ -2,7 +2,7 @@
  * The session's view of the stored writes. Fronts add writes to the storage, and the outbox reads them from there. It
  * tells an outcome only when that is on the disk, so no crash can take an outcome back.
  */
-import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
+import type { FromServer, MessageOf } from '../../wire/messages.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import type { WriteOutcome } from '../api.ts';
 import type { WritesChange } from '../link.ts';
@@ -10,6 +10,7 @@ import type { FencedStorage, Opened } from '../storage/fenced-storage.ts';
 import { WRITES, laneKeyOf, readHead, writeHead } from '../storage/format.ts';
 import type { KeptLane, KeptWrite, LastReceipt, StoredWrite } from '../storage/format.ts';
 import { readWrite, withHeld } from '../storage/held-writes.ts';
+import { acceptedOf, putRevision, revivedOf, type Revision } from '../storage/kept-moves.ts';
 import { KeptWrites, isVoided } from '../storage/kept-writes.ts';
 import type { Partitions, Review } from '../storage/kept-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
@@ -32,16 +33,6 @@ export interface OutboxOptions extends ChoreHost {
   /** The space for accepted writes. */
   readonly keptBytes: number;
   readonly partitions: Partitions;
-}
-
-/** What the server has said about the kept writes of a lane. */
-export interface Revision {
-  readonly lane: KeptLane;
-  /** These are not kept any more. The `lost` ones come first, and become pending. */
-  readonly removed: readonly KeptWrite[];
-  readonly lost: readonly KeptWrite[];
-  /** The receipts that remain, newest first. */
-  readonly left: readonly Receipt[];
 }
 
 /** So many sent writes are remembered, for fronts that have missed the outcome. */
@@ -403,31 +394,12 @@ export class Outbox {
     if (this.#kept.expiryMs !== undefined) this.#saving.request();
   }
 
-  async #saveRevision({ lane, removed, lost, left }: Revision): Promise<void> {
-    const revived = lost.map((write) => {
-      const { room, topic, key, timestampMs, body, defaults, receipt, origin = receipt[1] } = write;
-      return {
-        ...{ room, topic, key, timestampMs, body, removed: write.removed, origin },
-        ...(defaults && { defaults }),
-        ...{ sequence: receipt[0], acceptedMs: receipt[2], outcome: undefined },
-      };
-    });
-    const done = await this.#storage.transact('strict', async (transaction, head) => {
-      const stored = (await Promise.all(
-        revived.map(({ sequence }) => transaction.get(WRITES, sequence)),
-      )) as (StoredWrite | undefined)[];
-      const onDone = await this.#kept.remove(transaction, lane, removed, left);
-      let { pending, bytes } = head;
-      for (const [at, write] of revived.entries()) {
-        if (stored[at] !== undefined && stored[at].outcome === undefined) continue;
-        transaction.put(WRITES, write.sequence, write);
-        pending += 1;
-        bytes += write.body!.length;
-      }
-      const resent = (head.resent ?? 0) + revived.length || undefined;
-      writeHead(transaction, { ...head, pending, bytes, hasLoss: this.hasLoss, resent });
-      return onDone;
-    });
+  async #saveRevision(revision: Revision): Promise<void> {
+    const { removed, lost } = revision;
+    const revived = revivedOf(lost);
+    const done = await this.#storage.transact('strict', (transaction, head) =>
+      putRevision(transaction, { ...head, hasLoss: this.hasLoss }, this.#kept, revision, revived),
+    );
     done();
     const unwanted = new Set(removed.slice(lost.length).map(({ receipt }) => receipt[0]));
     this.forget(({ sequence }) => unwanted.has(sequence));
@@ -481,18 +453,7 @@ export class Outbox {
       const stored = await Promise.all(
         decided.map(({ sequence }) => readWrite(transaction, head, sequence)),
       );
-      const accepted = decided.flatMap(
-        ({ sequence, outcome, acceptedMs, origin, isOutside }, index) => {
-          const before = stored[index];
-          if (!before || before.outcome || outcome?.state !== 'sent' || acceptedMs === undefined)
-            return [];
-          const { room, topic, key, timestampMs, body, removed, defaults } = before;
-          const receipt = [sequence, outcome.offset, acceptedMs] as const;
-          const kept = { room, topic, key, timestampMs, body, removed, receipt, keptAtMs, origin };
-          return Object.assign(kept, defaults && { defaults }, isOutside && { isOutside });
-        },
-      );
-      const onDone = await this.#kept.add(transaction, accepted);
+      const onDone = await this.#kept.add(transaction, acceptedOf(decided, stored, keptAtMs));
       let { pending, refused, bytes, cancelled } = head;
       let held = 0;
       for (const [index, write] of decided.entries()) {

@@ -5,14 +5,13 @@
  * All pages connect after a deploy, so a page asks slowly. It hurries once it knows of a loss, or for a sign-out.
  */
 import { messageOf } from '@odradek/client/client-errors';
-import { DENIED_MS, VERIFIED_MAX } from '../../wire/messages.ts';
-import type { FromServer, MessageOf, Receipt } from '../../wire/messages.ts';
 import type { CheckProgress, Unverified } from '../link.ts';
-import { countRooms, laneKeyOf, type KeptLane, type LastReceipt } from '../storage/format.ts';
-import { afterDenial, isVoided } from '../storage/kept-writes.ts';
+import { countRooms } from '../storage/format.ts';
 import { Timer, retryMs } from '../timer.ts';
 import type { Delays } from './delays.ts';
+import { LaneCheck } from './lane-check.ts';
 import type { Context } from './part.ts';
+import { FAILURES_BEFORE_REPORT, keepsFailing, probeOf, type Round } from './round.ts';
 
 export const KEPT_MS = 7 * 86_400_000;
 /** Rooms that have nothing to write come after the joined ones, and one after the other. */
@@ -27,7 +26,6 @@ const RIGHTS_MS = 1_000;
 const AT_ONCE_MAX = 8;
 /** So many more in a hurry. A server takes 64 questions at once, and those of other parts count, too. */
 const HURRIED_MAX = 48;
-const FAILURES_BEFORE_REPORT = 2;
 
 type RecoveryContext = Pick<
   Context,
@@ -37,53 +35,13 @@ type RecoveryContext = Pick<
   /** What the session's status tells of the verification has changed. */
   onChange(): void;
 };
-type Verdict = Omit<MessageOf<FromServer, 'verified'>, 'type' | 'id'> & {
-  /** The server does not have the topic. */
-  readonly isUnknown?: boolean;
-};
-
-/** The work of one connection. */
-interface Round {
-  /** The rooms that are not verified, those of them whose writes wait, and those that are being verified. */
-  readonly due: Set<string>;
-  readonly urgent: Set<string>;
-  readonly running: Set<string>;
-  /** The rooms that have failed since the last pause. */
-  readonly resting: Set<string>;
-  /** How often each room has failed in a row. */
-  readonly failed: Map<string, number>;
-  /** The rooms that were denied and have lost writes. They are asked again at the end, when the right may be back. */
-  readonly postponed: Set<string>;
-  /** The rooms whose databases have to be asked about the kept calls, even if the server knows of no restart. */
-  readonly withCalls: Set<string>;
-  /** The rooms that have got no verdict, and whose writes need not wait for one. */
-  readonly skipped: Set<string>;
-  /** The receipts about which the server cannot tell, as in a deleted room. They count as lost if any write is. */
-  readonly untold: Set<LastReceipt>;
-  hasLoss: boolean;
-  /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */
-  dueBefore?: number;
-  isLastCall?: boolean;
-  /**
-   * While it is open whether there is a loss: the rooms that may tell, each with its newest write, in that order. A restore
-   * loses the newest writes, so one that has survived answers for all older ones.
-   */
-  probes: Map<string, number>;
-  isHurried?: boolean;
-  failures: number;
-}
-
-const keepsFailing = ({ failed }: Round, room: string): boolean =>
-  (failed.get(room) ?? 0) > FAILURES_BEFORE_REPORT;
-
-const probeOf = ({ probes, failed }: Round): string | undefined =>
-  [...probes.keys()].filter((room) => !failed.has(room)).at(-1);
 
 export class Recovery {
   /** How many rooms are not verified since a loss was found. It outlasts the connection. */
   roomsAtRisk: number;
   readonly #context: RecoveryContext;
   readonly #delays: Delays;
+  readonly #lanes: LaneCheck;
   readonly #pacing: Timer;
   readonly #resting: Timer;
   readonly #probing: Timer;
@@ -97,6 +55,12 @@ export class Recovery {
     const { clock, outbox } = context;
     this.#delays = delays;
     this.#context = context;
+    this.#lanes = new LaneCheck({
+      ...context,
+      roomsAtRisk: () => this.roomsAtRisk,
+      isPresent: (round) => round === this.#round,
+      noteLoss: (round) => this.#noteLoss(round),
+    });
     this.#pacing = new Timer(clock);
     this.#resting = new Timer(clock);
     this.#probing = new Timer(clock);
@@ -353,9 +317,9 @@ export class Recovery {
       let isPutOff = false;
       for (const lane of [...outbox.lanes.values()])
         if (lane.room === room && !isPutOff)
-          isPutOff = await this.#verifyLane(round, lane, asksCalls);
+          isPutOff = await this.#lanes.verifyLane(round, lane, asksCalls);
       for (const last of outbox.lastReceipts)
-        if (last.room === room && !isPutOff) await this.#verifyLast(round, last, asksCalls);
+        if (last.room === room && !isPutOff) await this.#lanes.verifyLast(round, last, asksCalls);
       isPutOff ||= !asksCalls && round.withCalls.has(room);
       // An answer from before `repeat` does not verify its room.
       if (probes === round.probes) {
@@ -385,139 +349,12 @@ export class Recovery {
     round.running.delete(room);
     round.isHurried &&= round.due.size > 0;
     if (round.due.size === 0 && round.hasLoss)
-      for (const last of round.untold) if (round.untold.delete(last)) void this.#giveUp(last);
+      for (const last of round.untold) if (round.untold.delete(last)) void this.#lanes.giveUp(last);
     this.#tell();
     if (!round.due.has(room)) sender.retry(room);
     if (isProbe && !failed.has(room)) this.hurry(false);
     this.proceed();
     if (round.due.size === 0) this.#expire();
     else if (!this.#pacing.isSet) this.#pacing.set(PAUSE_MS, () => this.#pace());
-  }
-
-  /** Resolves with whether the room has to be asked again. */
-  async #verifyLane(round: Round, lane: KeptLane, asksCalls: boolean): Promise<boolean> {
-    const { outbox, report } = this.#context;
-    const { probes } = round;
-    const isOutOfTurn = this.roomsAtRisk === 0 && round.due.size > 1;
-    const first = await this.#ask(round, lane, [lane.newest]);
-    const { restartedMs = -1, voidUpToMs = -1 } = first;
-    if (first.isUnknown) round.skipped.add(lane.room);
-    const isInDoubt = restartedMs >= lane.oldest[2] && restartedMs !== lane.restartedMs;
-    const calls = isInDoubt || asksCalls ? await this.#callsOf(lane) : undefined;
-    const lostCalls = calls && (await this.#lostAmong(round, lane, calls));
-    if (first.lost > 0 || lostCalls?.size) {
-      this.#noteLoss(round);
-      if (voidUpToMs === DENIED_MS && !round.isLastCall) {
-        round.postponed.add(lane.room);
-        return true;
-      }
-      if (isOutOfTurn) return true;
-    } else if (!first.isUnknown && voidUpToMs < lane.newest[2])
-      for (const [room, sequence] of probes) if (sequence < lane.newest[0]) probes.delete(room);
-    // What a denied room has lost is only reported.
-    if (voidUpToMs === DENIED_MS && lostCalls?.size)
-      await this.#revise(round, lane, { ...first, isRecreated: true });
-    else if (first.lost > 0 || isVoided(lane, voidUpToMs)) await this.#revise(round, lane, first);
-    if (!lostCalls) return false;
-    const key = laneKeyOf(lane);
-    // The oldest kept call counts, too: the dropped ones may be of several databases, or from before `droppedCall`.
-    const oldest = calls.slice(lane.droppedCall ? -2 : -1);
-    // If the revision has taken the dropped receipt, it has reported the loss.
-    if (outbox.lanes.get(key)?.dropped && oldest.some(([sequence]) => lostCalls.has(sequence))) {
-      const reason = `the database may have lost calls for ${lane.topic} that are not kept here any more`;
-      report({ errorName: 'RecordsLost', reason }, lane.room);
-    }
-    await outbox.reviveCalls(key, lostCalls, isInDoubt ? restartedMs : undefined);
-    return false;
-  }
-
-  async #verifyLast(round: Round, last: LastReceipt, asksCalls: boolean): Promise<void> {
-    const { receipt, isCall } = last;
-    const first = await this.#ask(round, last, [receipt], false);
-    const { restartedMs = -1, voidUpToMs = -1 } = first;
-    if (first.isUnknown || (voidUpToMs >= receipt[2] && voidUpToMs !== DENIED_MS))
-      return void round.untold.add(last);
-    const isLost = isCall
-      ? (asksCalls || restartedMs >= receipt[2]) &&
-        (await this.#ask(round, last, [receipt], true)).lostCalls?.length
-      : first.lost;
-    if (!isLost) return;
-    this.#noteLoss(round);
-    await this.#giveUp(last);
-  }
-
-  #giveUp(last: LastReceipt): Promise<void> {
-    const { outbox, report } = this.#context;
-    const reason = `the ${last.isCall ? 'database' : 'server'} may have lost writes for ${last.topic} that are not kept here any more, also in other rooms`;
-    report({ errorName: 'RecordsLost', reason }, last.room);
-    return outbox.removeLastReceipt(last);
-  }
-
-  /** The receipts of the calls in a database, newest first. */
-  async #callsOf(lane: KeptLane): Promise<Receipt[]> {
-    const kept = await this.#context.outbox.keptIn(lane);
-    const calls = kept.filter((it) => it.isOutside).map((it) => it.receipt);
-    return lane.droppedCall ? [...calls, lane.droppedCall] : calls;
-  }
-
-  /** The sequences of the calls that their database lacks. */
-  async #lostAmong(round: Round, lane: KeptLane, calls: readonly Receipt[]): Promise<Set<number>> {
-    const lost = new Set<number>();
-    for (let from = 0; from < calls.length;) {
-      const { lostCalls = [] } = await this.#ask(
-        round,
-        lane,
-        calls.slice(from, (from += VERIFIED_MAX)),
-        true,
-      );
-      for (const sequence of lostCalls) lost.add(sequence);
-    }
-    return lost;
-  }
-
-  async #revise(round: Round, lane: KeptLane, first: Verdict): Promise<void> {
-    const { outbox, report } = this.#context;
-    const { isRecreated = false, voidUpToMs = -1 } = first;
-    const kept = await outbox.keptIn(lane);
-    const receipts = kept.map(({ receipt }) => receipt);
-    if (lane.dropped !== undefined) receipts.push(lane.dropped);
-    let lostCount = isRecreated ? receipts.length : first.lost;
-    for (let asked = 1; lostCount === asked && asked < receipts.length;) {
-      const some = receipts.slice(asked, (asked += VERIFIED_MAX));
-      lostCount += (await this.#ask(round, lane, some)).lost;
-    }
-    const left = receipts.slice(lostCount).filter((receipt) => receipt[2] > voidUpToMs);
-    const removed = kept.filter(({ receipt }, at) => at < lostCount || receipt[2] <= voidUpToMs);
-    if (voidUpToMs === DENIED_MS && lostCount === 0)
-      return outbox.revise({ ...afterDenial(lane, kept), removed, lost: [] });
-    await outbox.revise({ lane, removed, lost: isRecreated ? [] : kept.slice(0, lostCount), left });
-    if (!isRecreated && lostCount <= kept.length) return;
-    outbox.forget(({ room, topic }) => room === lane.room && topic === lane.topic);
-    const cause =
-      voidUpToMs === DENIED_MS ? 'you may not read the room' : 'the topic was created again';
-    const why = isRecreated ? cause : 'some are not kept here any more';
-    const reason = `the server has lost records that it had accepted from here for ${lane.topic}, and they cannot be sent again: ${why}`;
-    report({ errorName: 'RecordsLost', reason }, lane.room);
-  }
-
-  /** Never settles if the connection ends meanwhile. */
-  #ask(
-    round: Round,
-    { room, topic, restartedMs }: Pick<KeptLane, 'room' | 'topic' | 'restartedMs'>,
-    receipts: readonly Receipt[],
-    areCalls = restartedMs === undefined ? undefined : false,
-  ): Promise<Verdict> {
-    return new Promise((resolve, reject) => {
-      if (round !== this.#round) return;
-      this.#context.server.request(
-        { type: 'verify', room, topic, receipts, areCalls },
-        (answer) => {
-          if (answer.type === 'verified') resolve(answer);
-          else if (answer.type !== 'failed') return;
-          else if (answer.errorName === 'UnknownTopic') resolve({ lost: 0, isUnknown: true });
-          else reject(new Error(answer.reason));
-        },
-      );
-    });
   }
 }
