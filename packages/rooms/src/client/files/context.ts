@@ -1,6 +1,6 @@
 import type { Clock, Random } from '@odradek/ports';
+import type { MadeAt } from '../storage/format.ts';
 import type { RoomStorage } from '../storage/storage.ts';
-import type { BorrowedDrafts } from './borrowed-drafts.ts';
 import type { Catalog } from './catalog.ts';
 import type { Blobs, FileServer, News, Tabs } from './ports.ts';
 import type { RoomTags } from './room-tags.ts';
@@ -15,7 +15,8 @@ export interface FilesContext {
   readonly storage: RoomStorage;
   readonly outbox: RoomStorage;
   readonly catalog: Catalog;
-  readonly borrowed: BorrowedDrafts;
+  /** As in borrowed-drafts.ts. */
+  readonly borrowed: { madeAt(): Promise<MadeAt | undefined>; decideAll(): Promise<void> };
   readonly tabs: Tabs;
   user(): string | undefined;
   isOnline(): boolean;
