@@ -169,7 +169,10 @@ export function openDevice(
     clock,
     random,
     storage: outbox,
-    files: address === undefined ? undefined : { address },
+    files:
+      address === undefined
+        ? undefined
+        : { address, dial: () => Promise.reject(new Error('no socket')) },
     onError: (error) => errors.push(error),
   });
   const socket = { isDead: false };

@@ -36,10 +36,10 @@ export class BorrowedDrafts {
     this.#catalog = catalog;
   }
 
-  /** For a new draft. Undefined if this client's address is one of the storage's. */
+  /** For a new draft. Undefined if this client's address is one of the storage's, or if it borrows no storage. */
   async madeAt(): Promise<MadeAt | undefined> {
     const { home, outbox } = this.#front.files;
-    if (!home) return undefined;
+    if (!home?.dial) return undefined;
     const { addresses } = await outbox.transact('read', readApp);
     const madeAt = madeAtOf(home.address);
     return addresses.length === 0 || addresses.includes(madeAt.address) ? undefined : madeAt;

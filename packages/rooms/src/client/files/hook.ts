@@ -10,7 +10,7 @@ import type { Unsent } from '../unsent.ts';
 export interface FileHome extends Pick<Addresses, 'dialAt'> {
   /** That of the WebSocket. */
   readonly address: string;
-  /** Opens such a socket. Only a client whose storage can have several addresses needs it. */
+  /** Opens such a socket. Set only if the client may borrow the storage of another address. */
   readonly dial?: () => Promise<Connection>;
   readonly credentials?: (() => Promise<string>) | undefined;
   /** Replaces the global `fetch`, whose type this package does not know. */
