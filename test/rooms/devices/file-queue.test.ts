@@ -151,6 +151,43 @@ describe('an upload', () => {
     expect(server.counts.asked).toBe(asked);
   });
 
+  it('begins on a full device once the borrowed url of its draft is confirmed', async () => {
+    const bob = openDevice(server, 'bob', undefined, 'ws://app.test/bus');
+    const setAddresses = (...addresses: string[]): Promise<void> =>
+      bob.outbox.transact('strict', async (all) => all.put('app', 0, { addresses }));
+    bob.setOnline(false);
+    await setAddresses('ws://app.test/bus?1');
+    const file = await bob.attach(10);
+    await setAddresses('ws://app.test/bus', 'ws://app.test/bus?1');
+    bob.storage.quota = 0;
+    server.expect(file);
+    bob.setOnline(true);
+    await server.pass(5);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
+  it('counts for a sign-out if the connection that has confirmed it is dead', async () => {
+    await uploaded(10);
+    ann.socket.isDead = true;
+    const [counted] = await Promise.all([ann.front.verifiedUnsent(), server.pass(6)]);
+    expect(counted).toEqual({ pending: 0, refused: 0, unverified: 1 });
+  });
+
+  it('stays if a restored server denies it while the connection is dead', async () => {
+    const file = await uploaded(10);
+    await server.pass(70);
+    ann.socket.isDead = true;
+    server.statuses.delete(file.key);
+    ann.show(file);
+    await server.pass(10);
+    ann.socket.isDead = false;
+    ann.reconnect();
+    await server.pass(2);
+    server.expect(file);
+    await server.pass(70);
+    expect(server.statuses.get(file.key)).toBe('ready');
+  });
+
   it('counts for a sign-out if the server gives no status', async () => {
     await uploaded(10);
     server.onStatus = () => new Promise(() => {});

@@ -2,7 +2,8 @@
 import { linkDirectly } from '@odradek/rooms/client';
 import type { RoomFront, StorageTransaction, ToFront } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
-import { backUp } from '../testing/backups.ts';
+import { partitionOfRoom } from '@odradek/rooms';
+import { backUp, backUpTopic } from '../testing/backups.ts';
 import { ClientPage, holdMessages, watched } from '../testing/client-page.ts';
 import { messages, numbers, startTestWorld } from '../testing/test-app.ts';
 import { startClient } from '../workload/client-host.ts';
@@ -419,9 +420,52 @@ describe('after a restore', () => {
   });
 });
 
+describe('if the page has not noticed that its connection is dead', () => {
+  /** All rooms were checked on that connection. A restore has lost the writes in two of them. */
+  async function startWithDead() {
+    const { world } = await startTestWorld();
+    const page = new ClientPage(world, 'ann');
+    const front = page.front();
+    const restore = await backUp(world);
+    let isDead = false;
+    page.onConnection = (connection) => {
+      const start = connection.start.bind(connection);
+      page.onConnection = () => {};
+      connection.start = (handler) =>
+        start({
+          onDrain: () => handler.onDrain(),
+          onBytes: (...all) => (isDead ? undefined : handler.onBytes(...all)),
+          onClose: (cause) => (isDead ? undefined : handler.onClose(cause)),
+        });
+    };
+    await page.lead();
+    for (const n of numbers(2)) void front.room(roomOf(n)).publish(messages, { value: 'x' });
+    await world.result(front.flush());
+    await world.wait(5_000);
+    isDead = true;
+    await restore();
+    expect(front.getSnapshot().connection).toBe('online');
+    return { world, page, front };
+  }
+
+  it.each(['the same tab', 'a new tab'])('a sign-out in %s counts all rooms', async (tab) => {
+    const { world, page, front } = await startWithDead();
+    const counting = (tab === 'a new tab' ? page.front() : front).verifiedUnsent();
+    expect(await world.result(counting)).toEqual({ pending: 0, refused: 0, unverified: 2 });
+  });
+
+  it('a later sign-out finds the lost writes', async () => {
+    const { world, page, front } = await startWithDead();
+    await world.result(front.verifiedUnsent());
+    await world.result(front.verifiedUnsent());
+    const writes = page.sent.filter(({ type }) => type === 'write');
+    expect(writes).toHaveLength(4);
+  });
+});
+
 describe('with more than 1,000 rooms', () => {
   /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
-  async function startWithForgotten(intact: number) {
+  async function startWithForgotten(intact: number, partition?: number) {
     const { world } = await startTestWorld();
     const page = new ClientPage(world, 'ann');
     const front = page.front();
@@ -432,7 +476,9 @@ describe('with more than 1,000 rooms', () => {
     };
     await page.lead();
     await write(0, intact);
-    const restore = await backUp(world);
+    const restore = await (partition === undefined
+      ? backUp(world)
+      : backUpTopic(world, 'messages', partition));
     for (let n = intact; n < 5; n++) await write(n, n + 1);
     await write(Math.max(5, intact), 1005);
     const { bytes } = (await page.storage.transact('read', (it) => it.get('kept head', 0))) as {
@@ -458,6 +504,14 @@ describe('with more than 1,000 rooms', () => {
     const { reconnect } = await startWithForgotten(3);
     expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room: roomOf(4) }]);
     expect(await reconnect()).toEqual([]);
+  });
+
+  it.each([0, 1])('so it is if only the partition %i has lost records', async (partition) => {
+    const { reconnect } = await startWithForgotten(0, partition);
+    const room = numbers(5)
+      .map(roomOf)
+      .findLast((it) => partitionOfRoom(it, 2) === partition);
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room }]);
   });
 
   it('nothing is reported if the restore has lost only later writes', async () => {

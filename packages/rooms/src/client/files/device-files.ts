@@ -12,6 +12,7 @@ import { MemoryStorage } from '../storage/memory-storage.ts';
 import type { RoomStorage } from '../storage/storage.ts';
 import { Timer } from '../timer.ts';
 import { storeDraft, type Attachment } from './attach.ts';
+import { BorrowedDrafts } from './borrowed-drafts.ts';
 import { Catalog } from './catalog.ts';
 import type { FilesContext } from './context.ts';
 import { Drafts } from './drafts.ts';
@@ -265,6 +266,7 @@ export class DeviceFiles implements FilesPart {
     });
     return {
       ...{ clock, blobs, server, storage, catalog, tabs, report },
+      borrowed: new BorrowedDrafts(this.#front, catalog),
       tags: new RoomTags(this.#front),
       random: files.random,
       outbox: files.outbox,
@@ -272,6 +274,7 @@ export class DeviceFiles implements FilesPart {
       isOnline: () => this.#connection === 'online',
       isLeading: () => this.#isLeading,
       hasUnverifiedWrites: () => this.#front.mirror.unverified !== undefined,
+      makeRoundTrip: () => this.#makeRoundTrip(),
       tell: (news) => {
         tabs.post(news);
         this.#receive(news);
@@ -284,6 +287,15 @@ export class DeviceFiles implements FilesPart {
           report(new RoomError({ errorName: 'Unavailable', reason }));
       },
     };
+  }
+
+  #makeRoundTrip(): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const onEnd = (isAnswered: boolean): void =>
+        isAnswered ? resolve(true) : reject(new Error('the connection has ended'));
+      if (this.#connection !== 'online') onEnd(false);
+      else if (!this.#front.roundTrips.begin(onEnd)) resolve(false);
+    });
   }
 
   #until(holds: () => boolean, options?: WaitOptions): Promise<unknown> {

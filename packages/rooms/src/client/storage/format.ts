@@ -95,7 +95,7 @@ export interface StoredApp {
 /** How often the storage has passed to what may be another app (takeovers.ts). */
 export interface Takeovers {
   readonly count: number;
-  /** The ids of the files that pending and refused writes referred to at the last time. */
+  /** The ids of the files that pending and refused writes referred to at the last time, and of writes that were refused for their address since. */
   readonly written: readonly string[];
 }
 
@@ -212,10 +212,10 @@ export interface KeptLane {
   readonly keptAtMs: number;
 }
 
-/** The newest receipt in the lanes of a topic that were forgotten because there were too many (last-receipts.ts). */
+/** The newest receipt in the lanes of a partition that were forgotten because there were too many (last-receipts.ts). */
 export interface LastReceipt extends Pick<KeptLane, 'room' | 'topic' | 'keptAtMs'> {
   readonly receipt: Receipt;
-  /** Whether it is the newest `droppedCall` instead. */
+  /** Whether it is the topic's newest `droppedCall` instead. */
   readonly isCall: boolean;
 }
 
