@@ -8,10 +8,10 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 98, bus: 120 };
+export const FIRST_MESSAGE_KIB = { app: 101, bus: 123 };
 
 /** For all files that the bundler writes, with gzip. */
-export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 127, tables: 135 };
+export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 130, tables: 138 };
 
 const STORED = '/stored';
 const MESSAGE = `

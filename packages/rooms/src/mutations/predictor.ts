@@ -14,7 +14,7 @@ import { patternOf } from '../wire/patterns.ts';
 import { RefusalGuard } from '../refusals/refusal-guard.ts';
 import type { Mutation } from './api.ts';
 import { argumentsOf, callOf } from './call.ts';
-import { runDraft, type DraftContext, type DraftRefused, type Drafted } from './draft.ts';
+import { runDraft, type DraftRefused, type Drafted } from './draft.ts';
 import { RowsLacking, knownRows } from './known-rows.ts';
 
 /** The view shows no change of others while a prediction runs. */
