@@ -1,8 +1,8 @@
 /** Tests the premises of a write when sequence numbers change, and when they are too many for its `origin`. */
 import { defineApp } from '@odradek/rooms/app';
-import type { FrontOptions, RefusedWrite, Unstored } from '@odradek/rooms/client';
+import type { FrontOptions, RefusedWrite, Room, Unstored } from '@odradek/rooms/client';
 import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
@@ -24,6 +24,17 @@ const rename = mutation('rename', {
   run: (tx, title) => tx.update('a', { title }),
 });
 
+/** It has no prediction, so it may depend on any row. */
+const anywhere = mutation('anywhere', {
+  topic: tasks,
+  args: z.string(),
+  run: (tx, key) => (tx.isServer ? tx.update(key, { title: SECRET }) : undefined),
+});
+
+/** Writes more rows than an `origin` can name. */
+const fill = (room: Room, length = 120) =>
+  Promise.all(Array.from({ length }, (_, n) => room.publish(tasks, { key: `row${n}`, value: {} })));
+
 async function start(options: Partial<FrontOptions> = {}) {
   const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
   const app = defineApp({
@@ -33,7 +44,7 @@ async function start(options: Partial<FrontOptions> = {}) {
       'team/:id': {
         read: () => true,
         write: { tasks: isGood, notes: isGood },
-        mutations: [rename],
+        mutations: [rename, anywhere],
         view: {
           tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
           notes: childOf(tasks, 'of'),
@@ -53,7 +64,7 @@ async function start(options: Partial<FrontOptions> = {}) {
   watched(room.rows(tasks));
   await world.wait(5000);
   return {
-    ...{ world, run, page, front, room },
+    ...{ world, run, page, front, room, refused },
     async refusals(): Promise<string[]> {
       await run(front.flush());
       await world.wait(100);
@@ -88,10 +99,7 @@ it('refuses a child whose schema waits while the write that hides its parent is 
   expect(await refusals()).toEqual(['NotAllowed', 'Superseded']);
 });
 
-/** A tab ends before its transaction, and another one stores a write before it adopts what the first has left. */
-async function adoptLate(otherRoom: string, first: Row, isCall = false) {
-  const it = await start();
-  const { world, run, page, front } = it;
+function endingFront(page: ClientPage) {
   const kept: Unstored[] = [];
   const ending = page.front({
     keepUnstored: (unstored) => void kept.push(unstored),
@@ -100,6 +108,14 @@ async function adoptLate(otherRoom: string, first: Row, isCall = false) {
         mode === 'read' ? page.storage.transact(mode, work) : new Promise(() => {}),
     },
   });
+  return { ending, kept };
+}
+
+/** A tab ends before its transaction, and another one stores a write before it adopts what the first has left. */
+async function adoptLate(otherRoom: string, first: Row, isCall = false) {
+  const it = await start();
+  const { world, run, page, front } = it;
+  const { ending, kept } = endingFront(page);
   const room = ending.room(ROOM);
   watched(room.rows(tasks));
   await world.wait(5000);
@@ -208,4 +224,137 @@ it('sends 600 writes behind a change of 400 fields about as fast as behind one o
   }
   const usual = await secondsBehind(100);
   expect(await secondsBehind(400)).toBeLessThanOrEqual(2 * usual + 5);
+}, 60_000);
+
+describe.each([
+  [true, ['NotAllowed', 'Superseded']],
+  [false, []],
+])('a range of premises, with a refused one: %s', (isBad, expected) => {
+  const hiding = { isPrivate: true, isBad };
+  const stranger = { key: 'stranger', value: {} };
+
+  async function startOffline() {
+    const it = await start();
+    it.page.setOffline(true);
+    await it.world.wait(100);
+    async function comeBack(): Promise<string[]> {
+      it.page.setOffline(false);
+      await it.refusals();
+      return it.refusals();
+    }
+    /** The write of the other tab is stored in front of these, which have not seen it. */
+    async function overtake(writes: () => Promise<unknown>, other: () => Promise<unknown>) {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const { storage } = it.page;
+      const { transact } = storage;
+      storage.transact = (mode, work) => {
+        if (mode !== 'strict') return transact(mode, work);
+        storage.transact = transact;
+        return promise.then(() => transact(mode, work));
+      };
+      const overtaken = writes();
+      await it.world.wait(100);
+      await it.run(other());
+      resolve();
+      await it.run(overtaken);
+    }
+    return { ...it, comeBack, overtake };
+  }
+
+  it.each([ROOM, 'team/other'])('counts what another tab stores just before in %s', async (to) => {
+    const { run, page, room, comeBack, overtake } = await startOffline();
+    const other = page.front().room(to);
+    await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
+    await overtake(
+      () => room.mutate(anywhere, 'a'),
+      () => other.publish(tasks, stranger),
+    );
+    expect(await comeBack()).toEqual(expected);
+  });
+
+  it('counts an earlier write whose schema has waited', async () => {
+    const { world, run, room, comeBack } = await startOffline();
+    await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const waiting = table(tasks, 'notes', {
+      value: z.object({ of: z.string() }).refine(() => promise),
+    });
+    const writes = [
+      room.publish(waiting, { key: 'n', value: { of: 'row0' } }),
+      room.mutate(anywhere, 'a'),
+    ];
+    await world.wait(100);
+    resolve(true);
+    await run(Promise.all(writes));
+    expect(await comeBack()).toEqual(expected);
+  });
+
+  it('counts what is stored before it is adopted', async () => {
+    const { world, run, page, front, room, comeBack } = await startOffline();
+    await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
+    const { ending, kept } = endingFront(page);
+    await world.wait(1000);
+    void ending.room(ROOM).mutate(anywhere, 'a');
+    await world.wait(1);
+    await run(room.publish(tasks, stranger));
+    await run(front.outbox.adopt(kept[0]!));
+    expect(await comeBack()).toEqual(expected);
+  });
+
+  it('counts what another tab stores just before it is resent', async () => {
+    const { run, page, room, refused, comeBack, overtake } = await startOffline();
+    const first = await run(room.update(tasks, 'a', { isPrivate: true }));
+    await run(room.mutate(anywhere, 'a'));
+    await run(first.cancel());
+    await comeBack();
+    page.setOffline(true);
+    const other = page.front().room(ROOM);
+    await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
+    await overtake(
+      () => refused.pop()!.resend(),
+      () => other.publish(tasks, stranger),
+    );
+    expect(await comeBack()).toEqual(expected);
+  });
+
+  it('includes a write of another tab that an earlier range has come behind', async () => {
+    const { world, run, page, room, comeBack, overtake } = await startOffline();
+    const other = page.front().room(ROOM);
+    await overtake(
+      () => Promise.all([fill(room), room.mutate(anywhere, 'row0')]),
+      () => other.update(tasks, 'a', hiding),
+    );
+    await world.wait(100);
+    await run(room.mutate(anywhere, 'a'));
+    expect(await comeBack()).toEqual(isBad ? [...expected, 'Superseded'] : []);
+  });
+
+  it('includes the pending writes of which a new tab has yet to hear', async () => {
+    const { world, run, page, room, comeBack } = await startOffline();
+    await run(room.update(tasks, 'a', hiding));
+    const fresh = page.front().room(ROOM);
+    await run(
+      Promise.all([fill(fresh), fresh.publish(notes, { key: 'n', value: { of: 'row0' } })]),
+    );
+    await world.wait(100);
+    await run(fresh.mutate(anywhere, 'a'));
+    expect(await comeBack()).toEqual(isBad ? [...expected, 'Superseded'] : []);
+  });
+});
+
+it('stores a range whose first writes the outbox has forgotten before it is stored', async () => {
+  const { run, front, room, refusals } = await start();
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const waiting = table(tasks, 'notes', {
+    value: z.object({ of: z.string() }).refine(() => promise),
+  });
+  const earlier = Promise.all([fill(room, 500), fill(front.room('team/other'), 1500)]);
+  const later = [
+    room.publish(waiting, { key: 'n', value: { of: 'a' } }),
+    room.mutate(anywhere, 'a'),
+  ];
+  await run((await run(earlier))[1].at(-1)!.settled());
+  resolve(true);
+  await run(Promise.all(later));
+  expect(await refusals()).toEqual([]);
 }, 60_000);

@@ -5,6 +5,7 @@ import { WRITES, holdOf, readApp, writeHead } from '../storage/format.ts';
 import type { Head, NewWrite, StoredWrite } from '../storage/format.ts';
 import { putWrite, withHeld, withoutHeld } from '../storage/held-writes.ts';
 import type { StorageTransaction } from '../storage/storage.ts';
+import { RangeCounter, type KnownLanes } from './ranges.ts';
 
 /** Far more than the tabs that can write between the end of a page and the storing of what it has left. */
 const FRONTS_MAX = 32;
@@ -25,6 +26,7 @@ export interface AppendOptions {
   readonly fits?: (head: Head) => boolean;
   /** Completes a write. `earlier` has the sequence numbers of those in front of it, with 0 for one that does not fit. */
   readonly complete?: (write: NewWrite, earlier: readonly number[]) => NewWrite;
+  readonly knownLanes?: KnownLanes | undefined;
 }
 
 /** It may read, so call it before the transaction's other changes. */
@@ -32,20 +34,29 @@ export async function append(
   transaction: StorageTransaction,
   before: Head,
   wanted: readonly NewWrite[],
-  { fits = () => true, complete = (write) => write }: AppendOptions = {},
+  { fits = () => true, complete = (write) => write, knownLanes }: AppendOptions = {},
 ): Promise<Appended> {
   const app = wanted.some(({ madeAt }) => madeAt) ? await readApp(transaction) : undefined;
   let head = before;
   const sequences: number[] = [];
-  const writes = wanted.map((given) => {
+  const writes: Appended['writes'] = [];
+  const added: StoredWrite[] = [];
+  let ranges: RangeCounter | undefined;
+  for (const given of wanted) {
     const write = complete(given, sequences);
     const sequence = head.sequence + 1;
     const bytes = head.bytes + write.body!.length;
     const next = { ...head, sequence, pending: head.pending + 1, bytes };
     const isFitting = fits(next);
     sequences.push(isFitting ? sequence : 0);
-    if (!isFitting) return undefined;
-    const { room, topic, key, timestampMs, body, removed, defaults, origin, madeAt } = write;
+    if (!isFitting) {
+      writes.push(undefined);
+      continue;
+    }
+    const { room, topic, key, timestampMs, body, removed, defaults, madeAt } = write;
+    const origin = write.counted
+      ? await (ranges ??= new RangeCounter(transaction, before, added, knownLanes)).originOf(write)
+      : write.origin;
     const isHeld = madeAt && !isTrusted(app!, madeAt);
     head = isHeld ? withHeld(next, 1) : next;
     const stored = {
@@ -55,9 +66,10 @@ export async function append(
       ...(madeAt && { madeAt }),
       ...(isHeld && { heldIn: head.hold!.id }),
     };
-    putWrite(transaction, stored);
-    return stored;
-  });
+    added.push(stored);
+    writes.push(stored);
+  }
+  for (const write of added) putWrite(transaction, write);
   writeHead(transaction, head);
   return { head, writes };
 }

@@ -76,6 +76,11 @@ export class OutboxMirror {
     };
   }
 
+  /** It has been told of all writes up to this sequence number. */
+  get heard(): number {
+    return this.#sequence;
+  }
+
   /** Unlike the lanes, this also has the accepted writes that have lost their content. */
   get(sequence: number): StoredWrite | undefined {
     return this.#writes.get(sequence);

@@ -21,6 +21,8 @@ export interface LaneState {
   readonly withdrawn: Writes;
   readonly views: readonly View<unknown, unknown>[];
   readonly author: string | null;
+  /** As in `OutboxMirror`. */
+  readonly heard: number;
 }
 
 interface Place {
@@ -51,6 +53,13 @@ export interface Premises {
   /** Undefined if they are too many to list. */
   readonly pending: RowPremise[] | undefined;
   readonly withdrawn: Withdrawn[];
+}
+
+/** The last two are as in `Counted`. */
+export interface CountedRange {
+  readonly range: RangePremise;
+  readonly heardCount: number;
+  readonly isChained?: boolean;
 }
 
 /** The premises of more rows would not fit into an `origin`. */
@@ -99,6 +108,8 @@ export class PendingChanges {
   readonly #late: Sequences = new OrderedMap();
   /** The writes that are neither answered nor withdrawn. */
   readonly #open: Sequences = new OrderedMap();
+  /** Those of them behind `heard`. */
+  readonly #unheard: Sequences = new OrderedMap();
   #writes: Writes = new OrderedMap();
   #withdrawn: Writes = new OrderedMap();
 
@@ -113,10 +124,12 @@ export class PendingChanges {
       // The store that has predicted a call may have closed, so a call that is only stored anew keeps its changes.
       if (!isOpen || write.timestampMs !== before?.timestampMs) this.#forget(sequence);
       if (!isOpen) continue;
-      this.#open.set(sequence, sequence);
+      for (const all of [this.#open, this.#unheard]) all.set(sequence, sequence);
       this.#learn(write, state);
       if (withdrawn.get(sequence)) this.#withdraw(sequence);
     }
+    for (const sequence of this.#unheard.scan({ before: state.heard + 1 }))
+      this.#unheard.set(sequence, undefined);
     this.#writes = writes;
     this.#withdrawn = withdrawn;
   }
@@ -150,10 +163,11 @@ export class PendingChanges {
   }
 
   /** Stands for all pending writes in front of that sequence number. */
-  rangeBefore(before: number): RangePremise[] {
+  rangeBefore(before: number): CountedRange | undefined {
     const [first] = this.#open.scan({ before }, 1);
-    if (first === undefined) return [];
-    return [[-first, this.#open.size - this.#open.scan({ after: before - 1 }).length]];
+    if (first === undefined) return undefined;
+    const count = this.#open.size - this.#open.scan({ after: before - 1 }).length;
+    return { range: [-first, count], heardCount: this.#open.size - this.#unheard.size };
   }
 
   /** Undefined if they are too many. */
@@ -244,7 +258,7 @@ export class PendingChanges {
   }
 
   #withdraw(sequence: number): void {
-    for (const all of [this.#late, this.#open]) all.set(sequence, undefined);
+    for (const all of [this.#late, this.#open, this.#unheard]) all.set(sequence, undefined);
     if (!this.#changes.has(sequence)) this.#unknown.set(sequence, sequence);
     for (const { pending, withdrawn } of this.#changes.get(sequence) ?? []) {
       pending.set(sequence, undefined);
@@ -264,6 +278,7 @@ export class PendingChanges {
       if (byKey.size === 0) this.#tables.delete(table);
     }
     this.#changes.delete(sequence);
-    for (const all of [this.#unknown, this.#late, this.#open]) all.set(sequence, undefined);
+    for (const all of [this.#unknown, this.#late, this.#open, this.#unheard])
+      all.set(sequence, undefined);
   }
 }

@@ -4,7 +4,12 @@ import { ORIGIN_LENGTH_MAX, type Unseen, type Seen } from '../../wire/seen.ts';
 import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
-import { PendingChanges, type LaneState, type Reach } from './pending-changes.ts';
+import {
+  PendingChanges,
+  type CountedRange,
+  type LaneState,
+  type Reach,
+} from './pending-changes.ts';
 
 /** Sequence numbers can still get longer. */
 const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
@@ -45,19 +50,26 @@ function latestOf(premises: readonly RowPremise[], count: number): Premise[] {
 }
 
 /** A write that has a range of its own is stored only if all earlier ones are. So the range begins there, and few writes are counted twice. */
-function rangeIn({ writes }: LaneState, before: number): Premise[] {
+function rangeIn({ writes, heard }: LaneState, before: number): CountedRange | undefined {
   let first = before;
   let count = 0;
+  let heardCount = 0;
+  let isChained = false;
   for (
     let it: StoredWrite | undefined;
-    (it = writes.scan({ before: first, isReversed: true }, 1)[0]);
+    !isChained && (it = writes.scan({ before: first, isReversed: true }, 1)[0]);
   ) {
     if (it.outcome) break;
     first = it.sequence;
     count++;
-    if (HAS_RANGE.test(`${it.origin}`)) break;
+    if (first <= heard) heardCount++;
+    isChained = HAS_RANGE.test(`${it.origin}`);
   }
-  return count > 0 ? [[-first, count]] : [];
+  return count > 0 ? { range: [-first, count], heardCount, isChained } : undefined;
+}
+
+export interface WithPremises extends Pick<NewWrite, 'counted'> {
+  readonly origin: string;
 }
 
 interface Options {
@@ -75,32 +87,33 @@ export function originWithPremises(
   before: number,
   reach: Reach,
   { kept = [], isProvisional }: Options,
-): string {
+): WithPremises {
   const state: LaneState = {
     writes: mirror.lanes.snapshot(write),
     withdrawn: mirror.withdrawn.snapshot(write),
     views: [...mirror.lanes.watchersOf(write)] as unknown as LaneState['views'],
     author: user()?.id ?? null,
+    heard: mirror.heard,
   };
   const changes = changesIn(mirror, laneKeyOf(write));
   changes.catchUp(state);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
     JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
   const { pending, withdrawn } = changes.premisesOf(write, before, reach, state);
-  if (pending?.length === 0 && withdrawn.length + kept.length === 0) return JSON.stringify(seen);
+  if (pending?.length === 0 && withdrawn.length + kept.length === 0)
+    return { origin: JSON.stringify(seen) };
   const exact = pending && originOf(pending, withdrawn);
-  if (exact && exact.length <= LENGTH_MAX) return exact;
+  if (exact && exact.length <= LENGTH_MAX) return { origin: exact };
   const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
   const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
   for (const count of pending && !isProvisional ? LATEST_COUNTS : [])
     for (const cancelled of [withdrawn, earliest]) {
       const origin = originOf(latestOf(pending!, count), cancelled);
-      if (origin.length <= LENGTH_MAX) return origin;
+      if (origin.length <= LENGTH_MAX) return { origin };
     }
-  const origin = originOf(
-    isProvisional ? changes.rangeBefore(before) : rangeIn(state, before),
-    earliest,
-  );
-  if (kept.length === 0 || origin.length <= LENGTH_MAX) return origin;
-  return JSON.stringify([...seen, null, [UNCHECKABLE], []]);
+  const found = isProvisional ? changes.rangeBefore(before) : rangeIn(state, before);
+  const origin = originOf(found ? [found.range] : [], earliest);
+  if (kept.length > 0 && origin.length > LENGTH_MAX)
+    return { origin: JSON.stringify([...seen, null, [UNCHECKABLE], []]) };
+  return { origin, counted: found && [state.heard, found.heardCount, !!found.isChained] };
 }

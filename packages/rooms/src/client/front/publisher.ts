@@ -29,6 +29,7 @@ import { append, appendLeft, isStored, withStored, type Appended } from './appen
 import { idOf, type Changed } from './messages.ts';
 import { findNamed, withFinalNumbers, withNames, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import { withFailedRange, type KnownLanes } from './ranges.ts';
 import type { NoteStage, SeenNote } from './seen-rows.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
@@ -65,6 +66,8 @@ interface Queued extends UnstoredWrite {
   checked?: Promise<NoteStage | void> | undefined;
   release?: Release | undefined;
   named?: NamedWrites | undefined;
+  /** The publisher's `#lostCount` when the write was made. */
+  readonly lostCount: number;
   readonly resolve: (write: RoomWrite) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -95,6 +98,10 @@ export class Publisher {
   readonly #checking = new Set<number>();
   #count = 0;
   #draftCount = 0;
+  /** How often writes that were shown could not be stored. */
+  #lostCount = 0;
+  /** Undefined unless an unstored write may have a range of premises. */
+  #knownLanes: KnownLanes | undefined;
   /** Resolves when the calls under a view are predicted. Undefined if all are. */
   #predicting: Promise<NoteStage> | undefined;
   /** As in `madeAt`. */
@@ -125,6 +132,7 @@ export class Publisher {
       const plain = this.#withAddress(encoded);
       const noted = (stage?: NoteStage): [NewWrite, NamedWrites | undefined] => {
         const it = note?.(plain, queued.sequence, stage) ?? plain;
+        if (it.counted) this.#knownLanes ??= new Map();
         return [it, it === plain ? undefined : findNamed(it, unstored)];
       };
       const first = noted();
@@ -318,7 +326,13 @@ export class Publisher {
     if (unstored.all.size >= this.#maxPending) throw this.#full();
     let settle!: Pick<Queued, 'resolve' | 'reject'>;
     const stored = new Promise<RoomWrite>((resolve, reject) => (settle = { resolve, reject }));
-    const queued = { number: ++this.#count, sequence: 0, stored, ...settle };
+    const queued = {
+      number: ++this.#count,
+      sequence: 0,
+      stored,
+      lostCount: this.#lostCount,
+      ...settle,
+    };
     unstored.add(queued);
     if (this.#batch && this.#batch.length < BATCH_MAX) this.#batch.push(queued);
     else {
@@ -353,6 +367,7 @@ export class Publisher {
       ).entries())
         void handle.then(stored[at]!.resolve);
       this.#mirror.unstored.remove(valid);
+      this.#rememberLanes(stored);
       for (const { number, resolve } of valid.filter((queued) => !own.has(queued)))
         resolve({
           id: idOf(this.#id!, number),
@@ -392,8 +407,11 @@ export class Publisher {
       {
         fits: (next) =>
           next.pending + next.refused <= this.#maxPending && next.bytes <= maxPendingBytes,
-        complete(write, earlier) {
-          const { named } = own[earlier.length]!;
+        knownLanes: this.#knownLanes,
+        complete: (given, earlier) => {
+          const { named, lostCount } = own[earlier.length]!;
+          const hasFailed = given.counted && (lostCount < this.#lostCount || earlier.includes(0));
+          const write = hasFailed ? withFailedRange(given) : given;
           if (named === undefined) return write;
           return withFinalNumbers(write, (sequence) => {
             const it = named.get(sequence);
@@ -409,11 +427,24 @@ export class Publisher {
     return { ...appended, own: new Set(own) };
   }
 
+  /** The server may have accepted these, and the outbox forgotten them, before a range that has them is stored. */
+  #rememberLanes(stored: readonly Queued[]): void {
+    const known = this.#knownLanes;
+    if (!known) return;
+    if (known.size > this.#maxPending) known.clear();
+    for (const { assigned, write } of stored)
+      known.set(assigned!, { room: write!.room, topic: write!.topic });
+    if (this.#mirror.unstored.all.size === 0) this.#knownLanes = undefined;
+  }
+
   /** The views have taken the writes back when their calls reject. */
   #fail(writes: readonly Queued[], error: unknown): void {
     const { unstored, lanes } = this.#mirror;
     unstored.remove(writes);
-    if (writes.some(({ write }) => write)) this.#mirror.failureCount++;
+    if (writes.some(({ write }) => write)) {
+      this.#mirror.failureCount++;
+      this.#lostCount++;
+    }
     for (const it of writes) it.hasFailed = true;
     for (const { number, write, release, reject } of writes) {
       this.#checking.delete(number);

@@ -14,6 +14,7 @@ import { isFormerField } from './former-field.ts';
 import { contentOf, idOf } from './messages.ts';
 import type { AnyTopic } from './messages.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import type { WithPremises } from './premises.ts';
 import type { Publisher } from './publisher.ts';
 
 export interface RefusalsOptions {
@@ -23,7 +24,7 @@ export interface RefusalsOptions {
   /** The description with which the application has last used a topic. */
   readonly topicOf: (name: string) => AnyTopic | undefined;
   /** As in seen-rows.ts. */
-  readonly originOfRepeated: (write: StoredWrite) => string | undefined;
+  readonly originOfRepeated: (write: StoredWrite) => WithPremises | undefined;
   readonly report: (error: unknown) => void;
   readonly outdated: (reason: string) => void;
 }
@@ -201,9 +202,11 @@ export class Refusals {
       discard: async () => void (await publisher.replace(writer, sequence)),
       async resend() {
         const timestampMs = clock.wallTimeMs();
+        const origin = originOfResent(write);
         const again = (): StoredWrite => ({
           ...write,
-          origin: originOfResent(write) ?? originOfRepeated(write),
+          origin,
+          ...(!origin && originOfRepeated(write)),
           timestampMs,
         });
         const [resent] = (await publisher.replace(writer, sequence, again)) ?? [];

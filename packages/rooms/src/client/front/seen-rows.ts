@@ -14,7 +14,7 @@ import { boundOf } from '../undone.ts';
 import type { Lane } from './lanes.ts';
 import type { RoomContext } from './lazy-store.ts';
 import { contentOf } from './messages.ts';
-import { originWithPremises } from './premises.ts';
+import { originWithPremises, type WithPremises } from './premises.ts';
 import { keysBehind, keysIn, reachOf, tablesIn, type Views, type WrittenRow } from './reach.ts';
 import { isUnderView, keptPremises, resentOf } from './resent-premises.ts';
 
@@ -122,13 +122,13 @@ export function noteSeen(room: Context, lane: Lane, mayHaveView: boolean): SeenN
     const found = reachOf(write, written, keys, views, viewedIn(room, lane));
     const reach = stage || write.key !== null ? found : { keys };
     const isProvisional = stage === 'unpredicted';
-    const origin = originWithPremises(room, write, seen, sequence, reach, { kept, isProvisional });
-    return state || origin.endsWith(']]') ? { ...write, origin } : write;
+    const noted = originWithPremises(room, write, seen, sequence, reach, { kept, isProvisional });
+    return state || noted.origin.endsWith(']]') ? { ...write, ...noted } : write;
   };
 }
 
 /** The `origin` for a refused write that is made anew. Undefined unless its topic has a view. */
-export function originOfRepeated(room: Context, write: StoredWrite): string | undefined {
+export function originOfRepeated(room: Context, write: StoredWrite): WithPremises | undefined {
   const { mirror, shownOffsets } = room;
   if (!shownOffsets.viewedIn(write) && !isUnderView(write) && !hasView(room, write))
     return undefined;

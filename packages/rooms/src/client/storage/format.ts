@@ -116,6 +116,16 @@ export interface MadeAt {
   readonly plain?: readonly string[];
 }
 
+/** What a tab knew when it counted the writes of a range. */
+export type Counted = readonly [
+  /** Up to this sequence number it knew all writes. */
+  heard: number,
+  /** So many of those are in the range. */
+  heardCount: number,
+  /** Whether the range begins at a write that has a range itself. */
+  isChained: boolean,
+];
+
 export interface NewWrite {
   readonly room: string;
   readonly topic: string;
@@ -129,6 +139,8 @@ export interface NewWrite {
   readonly defaults?: readonly string[] | undefined;
   /** As in the message `write`. */
   readonly origin?: string | number | undefined;
+  /** Set until it is stored, if its last premise is a range (front/ranges.ts). */
+  readonly counted?: Counted | undefined;
   /** The write is sent only if that leads to the storage's app. */
   readonly madeAt?: MadeAt | undefined;
 }
