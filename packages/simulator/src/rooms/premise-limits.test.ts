@@ -1,6 +1,6 @@
 /** Tests the premises of a write when sequence numbers change, and when they are too many for its `origin`. */
 import { defineApp } from '@odradek/rooms/app';
-import type { FrontOptions, RefusedWrite, Room, Unstored } from '@odradek/rooms/client';
+import type { FrontOptions, FrontRoom, RefusedWrite, Room, Unstored } from '@odradek/rooms/client';
 import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -358,3 +358,40 @@ it('stores a range whose first writes the outbox has forgotten before it is stor
   await run(Promise.all(later));
   expect(await refusals()).toEqual([]);
 }, 60_000);
+
+it.each([
+  [true, 1001],
+  [false, 0],
+])(
+  'judges 1,000 unpredicted calls of one tick without delay: %s',
+  async (isBad, refusals) => {
+    const { world, run, page, front, room } = await start();
+    page.setOffline(true);
+    await world.wait(100);
+    await run(Promise.all([room.update(tasks, 'a', { isPrivate: true, isBad }), fill(room)]));
+    await run(Promise.all(Array.from({ length: 1000 }, () => room.mutate(anywhere, 'a'))));
+    page.setOffline(false);
+    await world.wait(40_000);
+    expect(front.getSnapshot()).toMatchObject({ pending: 0, refused: refusals });
+  },
+  60_000,
+);
+
+it('resends a write without looking at the other refused ones', async () => {
+  const { world, run, page, room, refused, refusals } = await start();
+  page.setOffline(true);
+  await world.wait(100);
+  await run(room.update(tasks, 'a', { isPrivate: true, isBad: true }));
+  const keys = Array.from({ length: 300 }, (_, n) => `n${n}`);
+  await run(Promise.all(keys.map((key) => room.publish(notes, { key, value: { of: 'a' } }))));
+  page.setOffline(false);
+  await refusals();
+  page.setOffline(true);
+  await world.wait(100);
+  let looks = 0;
+  const last = (room as FrontRoom).front.mirror.get(301)!;
+  const { topic: name } = last;
+  Object.defineProperty(last, 'topic', { get: () => (looks++, name) });
+  await run(Promise.all(refused.slice(0, -1).map((it) => it.resend())));
+  expect(looks).toBeLessThan(10);
+});

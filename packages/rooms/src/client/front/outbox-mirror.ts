@@ -7,6 +7,7 @@ import type { RoomsSnapshot, WriteOutcome } from '../api.ts';
 import type { Delay, Unverified, WritesChange } from '../link.ts';
 import { CANCELLED } from '../storage/format.ts';
 import type { StoredWrite } from '../storage/format.ts';
+import { Attempts } from './attempts.ts';
 import { Lanes } from './lanes.ts';
 import { UnstoredWrites } from './unstored-writes.ts';
 import { Waiting } from './waiting.ts';
@@ -60,6 +61,8 @@ export class OutboxMirror {
   #sequence = 0;
   #ownSequence = 0;
   #pendingBytes = 0;
+  /** Undefined until it is first needed. */
+  #attempts: Attempts | undefined;
   #isClosed = false;
 
   constructor(listener: MirrorListener) {
@@ -79,6 +82,14 @@ export class OutboxMirror {
   /** It has been told of all writes up to this sequence number. */
   get heard(): number {
     return this.#sequence;
+  }
+
+  get attempts(): Attempts {
+    if (!this.#attempts) {
+      this.#attempts = new Attempts();
+      for (const write of this.#writes.values()) this.#attempts.add(write);
+    }
+    return this.#attempts;
   }
 
   /** Unlike the lanes, this also has the accepted writes that have lost their content. */
@@ -232,6 +243,7 @@ export class OutboxMirror {
     if (this.refused.has(sequence)) return;
     this.#remove(sequence, outcome);
     this.#writes.set(sequence, write);
+    this.#attempts?.add(write);
     if (outcome === undefined) {
       pending.set(sequence, write);
       this.#pendingBytes += body!.length;
@@ -248,6 +260,7 @@ export class OutboxMirror {
 
   #hide(write: StoredWrite): void {
     this.lanes.remove(this.#writes.get(write.sequence)!);
+    this.#attempts?.remove(write);
     this.failureCount++;
     const hidden: StoredWrite = { ...write, isCancelled: true };
     this.#writes.set(write.sequence, hidden);
@@ -263,6 +276,7 @@ export class OutboxMirror {
     if (!write.outcome && outcome && (outcome as WriteOutcome).state !== 'sent')
       this.failureCount++;
     this.lanes.remove(write);
+    this.#attempts?.remove(write);
     if (write.isCancelled) this.withdrawn.remove(write);
     const fate = this.#fates.get(sequence);
     if (fate === undefined || outcome === undefined) return;

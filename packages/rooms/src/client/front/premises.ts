@@ -10,6 +10,7 @@ import {
   type LaneState,
   type Reach,
 } from './pending-changes.ts';
+import type { UnstoredWrites } from './unstored-writes.ts';
 
 /** Sequence numbers can still get longer. */
 const LENGTH_MAX = ORIGIN_LENGTH_MAX - 200;
@@ -50,7 +51,11 @@ function latestOf(premises: readonly RowPremise[], count: number): Premise[] {
 }
 
 /** A write that has a range of its own is stored only if all earlier ones are. So the range begins there, and few writes are counted twice. */
-function rangeIn({ writes, heard }: LaneState, before: number): CountedRange | undefined {
+function rangeIn(
+  { writes, heard }: LaneState,
+  unstored: UnstoredWrites,
+  before: number,
+): CountedRange | undefined {
   let first = before;
   let count = 0;
   let heardCount = 0;
@@ -63,7 +68,9 @@ function rangeIn({ writes, heard }: LaneState, before: number): CountedRange | u
     first = it.sequence;
     count++;
     if (first <= heard) heardCount++;
-    isChained = HAS_RANGE.test(`${it.origin}`);
+    // The lane has an unstored call with its first note.
+    const own = unstored.at(first);
+    isChained = HAS_RANGE.test(`${(own?.shown === it ? own.write! : it).origin}`);
   }
   return count > 0 ? { range: [-first, count], heardCount, isChained } : undefined;
 }
@@ -111,7 +118,9 @@ export function originWithPremises(
       const origin = originOf(latestOf(pending!, count), cancelled);
       if (origin.length <= LENGTH_MAX) return { origin };
     }
-  const found = isProvisional ? changes.rangeBefore(before) : rangeIn(state, before);
+  const found = isProvisional
+    ? changes.rangeBefore(before)
+    : rangeIn(state, mirror.unstored, before);
   const origin = originOf(found ? [found.range] : [], earliest);
   if (kept.length > 0 && origin.length > LENGTH_MAX)
     return { origin: JSON.stringify([...seen, null, [UNCHECKABLE], []]) };

@@ -143,12 +143,6 @@ export function originOfRepeated(room: Context, write: StoredWrite): WithPremise
     views,
     viewedIn(room, write),
   );
-  const kept = keptPremises(write, () => [
-    ...mirror.refused.values(),
-    ...mirror.lanes
-      .snapshot(write)
-      .scan({ before })
-      .filter(({ outcome }) => !outcome),
-  ]);
+  const kept = keptPremises(write, mirror.attempts);
   return originWithPremises(room, write, resentOf(write), before, reach, { kept });
 }
