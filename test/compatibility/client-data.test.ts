@@ -203,6 +203,25 @@ it.each([
   },
 );
 
+it.each([
+  ['stored', [], 7],
+  ['refused', ['NotAllowed', 'Superseded'], 5],
+])(
+  'a left write whose range lacks a later write finds out that it is %s',
+  async (fate, errorNames, salary) => {
+    const { app, staff } = watchingNames(fate);
+    const { data, connect, shop } = await start('left-range-a79adf2b', app);
+    expect(data.left).toMatch(/\[\[-1,1]].*counted/);
+    const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
+    const refused: string[] = [];
+    front.onRefused(({ errorName }) => refused.push(errorName));
+    await front.outbox.adopt(decodeValue(data.left) as Unstored);
+    await front.flush();
+    await expect.poll(() => refused).toEqual(errorNames);
+    expect((await shop.get(staff, 'ann'))?.value.salary).toBe(salary);
+  },
+);
+
 it.each(
   ['premises-1cbdff67', 'unseen-premises-384ebfdb'].flatMap((name) => [
     [name, 'stored', [], 6] as const,

@@ -304,6 +304,33 @@ const FILLERS = {
     return { tables: dumps.at(-1), left };
   },
 
+  /** A pending update, the note of an ended tab with a write that rests on too many fields to name, and a later write. */
+  async 'left-range'(stage) {
+    const { RoomFront, encodeValue, linkDirectly } = stage.product;
+    const { staff } = stage.product.staffOf(stage.product.rooms);
+    await stage.room.publish(staff, { key: 'ann', value: { name: 'Ann', salary: 5 } });
+    const { front, session, dumps, room, options } = await startClient(stage);
+    await until(() => front.getSnapshot().connection === 'online');
+    await session.close();
+    const offline = await stage.product.RoomSession.open({
+      ...options,
+      dial: () => new Promise(() => {}),
+    });
+    const notes = [];
+    const transact = (mode, work) =>
+      mode === 'read' ? options.storage.transact(mode, work) : new Promise(() => {});
+    const keepUnstored = (note) => void notes.push(note);
+    const ending = new RoomFront({ ...options, storage: { transact }, keepUnstored });
+    const fields = Object.fromEntries(Array.from({ length: 1001 }, (_, n) => [`f${n}`, 0]));
+    await room.update('staff', 'ann', { name: 'Anna', ...fields });
+    linkDirectly(ending, offline);
+    await until(() => ending.getSnapshot().pending === 1);
+    void ending.room('shop').update(staff, 'ann', { salary: 7 });
+    await room.publish(staff, { key: 'bob', value: { name: 'Bob' } });
+    await Promise.all([front.close(), offline.close()]);
+    return { tables: dumps.at(-1), left: encodeValue(notes[0]) };
+  },
+
   /** An update of a hidden field, which was refused and is pending again. */
   async 'resent-attempt'(stage) {
     const { staff } = stage.product.staffOf(stage.product.rooms);
@@ -383,6 +410,7 @@ async function make(kind, writeProgram) {
     'resent-attempt': product.staffOf,
     'unseen-premises': product.staffOf,
     'left-premises': product.staffOf,
+    'left-range': product.staffOf,
     'hidden-default': product.staffOf,
     'last-key': product.linksOf,
     'spare-copy': (rooms) => product.writingOf(rooms, product.yjsTopic),

@@ -233,8 +233,8 @@ describe.each([
   const hiding = { isPrivate: true, isBad };
   const stranger = { key: 'stranger', value: {} };
 
-  async function startOffline() {
-    const it = await start();
+  async function startOffline(options?: Partial<FrontOptions>) {
+    const it = await start(options);
     it.page.setOffline(true);
     await it.world.wait(100);
     async function comeBack(): Promise<string[]> {
@@ -302,19 +302,32 @@ describe.each([
   });
 
   it('counts what another tab stores just before it is resent', async () => {
-    const { run, page, room, refused, comeBack, overtake } = await startOffline();
+    const { world, run, page, room, refused, comeBack, overtake } = await startOffline();
     const first = await run(room.update(tasks, 'a', { isPrivate: true }));
     await run(room.mutate(anywhere, 'a'));
     await run(first.cancel());
     await comeBack();
     page.setOffline(true);
     const other = page.front().room(ROOM);
+    await world.wait(1000);
     await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
     await overtake(
       () => refused.pop()!.resend(),
       () => other.publish(tasks, stranger),
     );
     expect(await comeBack()).toEqual(expected);
+  });
+
+  it('lets no write of another tab stand in for one that has not fitted', async () => {
+    const { run, page, room, comeBack, overtake } = await startOffline({ maxPendingBytes: 50_000 });
+    const other = page.front().room(ROOM);
+    await run(fill(room));
+    const first = { isPrivate: true, text: 'x'.repeat(isBad ? 50_000 : 1) };
+    await overtake(
+      () => Promise.allSettled([room.update(tasks, 'a', first), room.mutate(anywhere, 'a')]),
+      () => other.publish(tasks, stranger),
+    );
+    expect(await comeBack()).toEqual(expected.slice(1));
   });
 
   it('includes a write of another tab that an earlier range has come behind', async () => {
