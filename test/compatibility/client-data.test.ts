@@ -4,6 +4,7 @@ import { claimStorage, linkDirectly, observerOf, type StorageKey } from '@odrade
 import type { SessionOptions, Unstored } from '@odradek/rooms/client';
 import { RoomProvider, yjsTopic } from '@odradek/yjs';
 import { expect, it, onTestFinished } from 'vitest';
+import { z } from 'zod';
 import { findFolderServer } from '../../packages/cli/src/commands/room/folder-server.ts';
 import { createFakeWorld } from '../../packages/cli/src/testing/fake-world.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
@@ -168,8 +169,7 @@ it.each([
 });
 
 /** Its view reads the name. Unless `fate` is 'stored', its rule refuses the name Anna. */
-function watchingNames(fate: string) {
-  const { staff } = staffOf(product);
+function watchingNames(fate: string, staff = staffOf(product).staff) {
   const app = product.defineApp({
     topics: { staff },
     authenticate: () => ({ id: 'ada' }),
@@ -209,7 +209,9 @@ it.each([
 ])(
   'a left write whose range lacks a later write finds out that it is %s',
   async (fate, errorNames, salary) => {
-    const { app, staff } = watchingNames(fate);
+    const value = z.looseObject({ name: z.string(), salary: z.number().default(0) });
+    const withAnyFields = product.topic('staff', { keep: 'latest', partitions: 1, value });
+    const { app, staff } = watchingNames(fate, withAnyFields);
     const { data, connect, shop } = await start('left-range-a79adf2b', app);
     expect(data.left).toMatch(/\[\[-1,1]].*counted/);
     const { front } = await connect(await storageWith(data.tables), undefined, {}, () => {});
