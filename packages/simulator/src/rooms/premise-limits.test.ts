@@ -35,6 +35,12 @@ const anywhere = mutation('anywhere', {
 const fill = (room: Room, length = 120) =>
   Promise.all(Array.from({ length }, (_, n) => room.publish(tasks, { key: `row${n}`, value: {} })));
 
+function gate() {
+  let resolve!: () => void;
+  const promise = new Promise<boolean>((done) => (resolve = () => done(true)));
+  return { promise, resolve };
+}
+
 async function start(options: Partial<FrontOptions> = {}) {
   const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
   const app = defineApp({
@@ -148,14 +154,48 @@ it.each([
   expect(await refusals()).toEqual(expected);
 });
 
+it.each([
+  [ROOM, true, ['NotAllowed', 'Superseded']],
+  ['team/other', false, []],
+])(
+  'finds the stored premise of an adopted write whose number has gone to %s',
+  async (to, isBad, expected) => {
+    const { world, run, page, front, refusals } = await start();
+    const kept = new Set<Unstored>();
+    const { promise, resolve } = gate();
+    const gates = [promise, new Promise(() => {})];
+    const ending = page.front({
+      keepUnstored: (note) => (kept.add(note), () => kept.delete(note)),
+      storage: {
+        async transact(mode, work) {
+          if (mode !== 'read') await gates.shift();
+          return page.storage.transact(mode, work);
+        },
+      },
+    });
+    const room = ending.room(ROOM);
+    watched(room.rows(tasks));
+    await world.wait(5000);
+    const first = room.update(tasks, 'a', { isPrivate: true, isBad });
+    await world.wait(1);
+    void room.update(tasks, 'a', { title: SECRET });
+    await run(front.room(to).publish(tasks, { key: 'b', value: {} }));
+    resolve();
+    await run(first);
+    for (const note of kept) await run(front.outbox.adopt(note));
+    await refusals();
+    expect(await refusals()).toEqual(expected);
+  },
+);
+
 it('keeps an origin within its limit if the writes that it names have failed', async () => {
   const { world, run, page, room, front } = await start();
   const { transact } = page.storage;
   let fail!: (error: Error) => void;
-  const gate = new Promise<never>((_, reject) => (fail = reject));
+  const failure = new Promise<never>((_, reject) => (fail = reject));
   let isNext = true;
   page.storage.transact = (mode, work) =>
-    mode !== 'read' && isNext ? ((isNext = false), gate) : transact(mode, work);
+    mode !== 'read' && isNext ? ((isNext = false), failure) : transact(mode, work);
   const failing = Array.from({ length: 55 }, (_, n) => room.update(tasks, 'a', { [`f${n}`]: n }));
   const failed = Promise.allSettled(failing);
   await world.wait(1);
@@ -244,7 +284,7 @@ describe.each([
     }
     /** The write of the other tab is stored in front of these, which have not seen it. */
     async function overtake(writes: () => Promise<unknown>, other: () => Promise<unknown>) {
-      const { promise, resolve } = Promise.withResolvers<void>();
+      const { promise, resolve } = gate();
       const { storage } = it.page;
       const { transact } = storage;
       storage.transact = (mode, work) => {
@@ -275,7 +315,7 @@ describe.each([
   it('counts an earlier write whose schema has waited', async () => {
     const { world, run, room, comeBack } = await startOffline();
     await run(Promise.all([room.update(tasks, 'a', hiding), fill(room)]));
-    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const { promise, resolve } = gate();
     const waiting = table(tasks, 'notes', {
       value: z.object({ of: z.string() }).refine(() => promise),
     });
@@ -284,7 +324,7 @@ describe.each([
       room.mutate(anywhere, 'a'),
     ];
     await world.wait(100);
-    resolve(true);
+    resolve();
     await run(Promise.all(writes));
     expect(await comeBack()).toEqual(expected);
   });
@@ -357,7 +397,7 @@ describe.each([
 
 it('stores a range whose first writes the outbox has forgotten before it is stored', async () => {
   const { run, front, room, refusals } = await start();
-  const { promise, resolve } = Promise.withResolvers<boolean>();
+  const { promise, resolve } = gate();
   const waiting = table(tasks, 'notes', {
     value: z.object({ of: z.string() }).refine(() => promise),
   });
@@ -367,7 +407,7 @@ it('stores a range whose first writes the outbox has forgotten before it is stor
     room.mutate(anywhere, 'a'),
   ];
   await run((await run(earlier))[1].at(-1)!.settled());
-  resolve(true);
+  resolve();
   await run(Promise.all(later));
   expect(await refusals()).toEqual([]);
 }, 60_000);

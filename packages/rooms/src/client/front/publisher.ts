@@ -66,6 +66,10 @@ interface Queued extends UnstoredWrite {
   checked?: Promise<NoteStage | void> | undefined;
   release?: Release | undefined;
   named?: NamedWrites | undefined;
+  /** What `keepUnstored` has got, if that names unstored writes. */
+  kept?: readonly [NewWrite, NamedWrites] | undefined;
+  /** The writes whose `kept` names this one. */
+  namedBy?: Set<Queued> | undefined;
   /** The publisher's `#lostCount` when the write was made. */
   readonly lostCount: number;
   readonly resolve: (write: RoomWrite) => void;
@@ -140,11 +144,7 @@ export class Publisher {
       const unpredicted = isCall && note ? noted('unpredicted') : first;
       [queued.write, queued.named] = first;
       this.#checking.delete(queued.number);
-      queued.release = this.#options.keepUnstored?.({
-        front: this.#id!,
-        writes: [[queued.number, withNames(...unpredicted)]],
-        checking: this.#checking.values().next().value,
-      });
+      this.#keep(queued, ...unpredicted);
       unstored.show(queued);
       if (!isEarly) return undefined;
       return stageOf(earlier, isCall ? this.#predicted(plain) : undefined).then((stage) => {
@@ -378,6 +378,8 @@ export class Publisher {
         queued.release?.();
         // A chain of writes that name each other would never be freed.
         queued.named = undefined;
+        queued.kept = undefined;
+        queued.namedBy = undefined;
       }
       if (stored.length < own.size)
         this.#fail(
@@ -424,7 +426,35 @@ export class Publisher {
     for (const queued of batch) queued.assigned = 0;
     for (const [at, queued] of own.entries()) queued.assigned = appended.writes[at]?.sequence ?? 0;
     this.#mirror.unstored.renumber();
+    this.#keepRenumbered(batch);
     return { ...appended, own: new Set(own) };
+  }
+
+  #keep(queued: Queued, write: NewWrite, named: NamedWrites | undefined): void {
+    if (!this.#options.keepUnstored) return;
+    const releaseEarlier = queued.release;
+    queued.release = this.#options.keepUnstored({
+      front: this.#id!,
+      writes: [[queued.number, withNames(write, named)]],
+      checking: this.#checking.values().next().value,
+    });
+    releaseEarlier?.();
+    queued.kept = named && [write, named];
+    for (const it of named?.values() ?? []) ((it as Queued).namedBy ??= new Set()).add(queued);
+  }
+
+  /** A tab that adopts a later write cannot find out which sequence numbers these have got. So this comes before they are stored. */
+  #keepRenumbered(batch: readonly Queued[]): void {
+    for (const later of new Set(batch.flatMap(({ namedBy }) => [...(namedBy ?? [])]))) {
+      if (later.number <= batch.at(-1)!.number) continue;
+      const [write, named] = later.kept!;
+      if ([...named].every(([sequence, it]) => sequence === it.sequence)) continue;
+      this.#keep(
+        later,
+        withFinalNumbers(write, (sequence) => named.get(sequence)?.sequence),
+        new Map(Array.from(named.values(), (it) => [it.sequence, it])),
+      );
+    }
   }
 
   /** The server may have accepted these, and the outbox forgotten them, before a range that has them is stored. */
