@@ -8,29 +8,22 @@ import type { Clock, Random } from '@odradek/ports';
 import { checkOptions } from '@odradek/ports/options';
 import { NOT_STORED } from '../../wire/premises.ts';
 import type { RoomWrite } from '../api.ts';
-import { RoomError } from '../errors.ts';
 import { noteClaims } from '../session/own-token.ts';
-import {
-  KEPT_LANES,
-  WRITES,
-  countRooms,
-  newHead,
-  newWriter,
-  readHead,
-  readLastReceipts,
-} from '../storage/format.ts';
-import type { Head, KeptLane, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
+import { WRITES, newHead, newWriter, readHead } from '../storage/format.ts';
+import type { Head, MadeAt, NewWrite, StoredWrite } from '../storage/format.ts';
 import type { Unstored, WriteName } from '../storage/format.ts';
 import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
-import { Timer } from '../timer.ts';
 import type { Unsent } from '../unsent.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
+import { LeftNotes, type KeepUnstored, type NotedWrite, type Release } from './left-notes.ts';
 import { idOf, type Changed } from './messages.ts';
-import { findNamed, withFinalNumbers, withNames, type NamedWrites } from './named-writes.ts';
+import { findNamed, withFinalNumbers, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
+import { predicted, stageOf } from './prediction-waits.ts';
 import { withFailedRange, type KnownLanes } from './ranges.ts';
 import type { NoteStage, SeenNote } from './seen-rows.ts';
+import { countUnsent, readKeptLanes, storageFailed } from './stored-counts.ts';
 import type { UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
 
@@ -46,7 +39,7 @@ export interface PublisherOptions {
    * For a page, which may end before its transaction does. It gets each write and each cancellation before that is stored,
    * and keeps it in a place from where another front can `adopt` it.
    */
-  readonly keepUnstored?: ((unstored: Unstored) => Release | undefined) | undefined;
+  readonly keepUnstored?: KeepUnstored | undefined;
   /**
    * Returns the client's address, as long as no server has confirmed that it leads to the storage's app. With `isDoubted`
    * an earlier confirmation does not count, because the storage may belong to another app by now.
@@ -58,18 +51,10 @@ export interface PublisherOptions {
   readonly onFull?: () => void;
 }
 
-/** Tells that something need not be kept any more, because it is stored or because storing it has failed. */
-export type Release = (hasFailed?: boolean) => void;
-
-interface Queued extends UnstoredWrite {
+interface Queued extends NotedWrite {
   /** Resolves when it may be stored. */
   checked?: Promise<NoteStage | void> | undefined;
-  release?: Release | undefined;
   named?: NamedWrites | undefined;
-  /** What `keepUnstored` has got, if that names unstored writes. */
-  kept?: readonly [NewWrite, NamedWrites] | undefined;
-  /** The writes whose `kept` names this one. */
-  namedBy?: Set<Queued> | undefined;
   /** The publisher's `#lostCount` when the write was made. */
   readonly lostCount: number;
   readonly resolve: (write: RoomWrite) => void;
@@ -78,13 +63,7 @@ interface Queued extends UnstoredWrite {
 
 const ignore = (): void => {};
 
-/** A late prediction may still change those behind it. */
-const stageOf = async (...stages: Queued['checked'][]): Promise<NoteStage> =>
-  (await Promise.all(stages)).includes('late') ? 'late' : 'predicted';
-
 const BATCH_MAX = 500;
-/** Under a view, a call waits at most so long for its prediction, which tells the rows that it reads. */
-const PREDICTION_MS = 50;
 /** Ends the name under which a front keeps its drafts. */
 const DRAFTS = '-drafts';
 /** After a full quota the session gets these pauses to free space. */
@@ -98,8 +77,7 @@ export class Publisher {
   #batch: Queued[] | undefined;
   /** Names this front in the storage. Undefined without `keepUnstored`. */
   readonly #id: string | undefined;
-  /** The numbers of the writes that a schema is checking, in ascending order. */
-  readonly #checking = new Set<number>();
+  readonly #notes: LeftNotes;
   #count = 0;
   #draftCount = 0;
   /** How often writes that were shown could not be stored. */
@@ -119,6 +97,7 @@ export class Publisher {
     this.#mirror = mirror;
     this.#wants = wants;
     this.#id = options.keepUnstored && newWriter(options.random);
+    this.#notes = new LeftNotes(this.#id, options.keepUnstored);
   }
 
   /**
@@ -143,11 +122,14 @@ export class Publisher {
       const { failureCount } = this.#mirror;
       const unpredicted = isCall && note ? noted('unpredicted') : first;
       [queued.write, queued.named] = first;
-      this.#checking.delete(queued.number);
-      this.#keep(queued, ...unpredicted);
+      this.#notes.checking.delete(queued.number);
+      this.#notes.keep(queued, ...unpredicted);
       unstored.show(queued);
       if (!isEarly) return undefined;
-      return stageOf(earlier, isCall ? this.#predicted(plain) : undefined).then((stage) => {
+      return stageOf(
+        earlier,
+        isCall ? predicted(this.#options.clock, lanes, plain) : undefined,
+      ).then((stage) => {
         // A write that has failed meanwhile is no longer pending, but may be a premise.
         const hasFailure = this.#mirror.failureCount > failureCount;
         [queued.write, queued.named] = hasFailure ? unpredicted : noted(stage);
@@ -155,7 +137,7 @@ export class Publisher {
       });
     };
     if (write instanceof Promise) {
-      this.#checking.add(queued.number);
+      this.#notes.checking.add(queued.number);
       queued.checked = write.then(show, (error) => this.#fail([queued], error));
     } else {
       queued.checked = show(write);
@@ -248,7 +230,8 @@ export class Publisher {
     if (writer === this.#mirror.writer) this.#mirror.removed(sequence);
     this.#wants.send({ type: 'stored', removed: sequence });
     const handles = added && this.#announce(writer, added);
-    if (handles && again?.key === null) await this.#predicted(again);
+    if (handles && again?.key === null)
+      await predicted(this.#options.clock, this.#mirror.lanes, again);
     return handles;
   }
 
@@ -271,15 +254,8 @@ export class Publisher {
     return unsent;
   }
 
-  /** Those with accepted writes that a restore could lose. */
-  async keptLanes(): Promise<Pick<KeptLane, 'room' | 'hasCalls'>[]> {
-    const [lanes, last] = await this.#options.storage
-      .transact('read', (it) => Promise.all([it.list(KEPT_LANES), readLastReceipts(it)]))
-      .catch(storageFailed);
-    return [
-      ...(lanes as KeptLane[]),
-      ...last.map(({ room, isCall }) => ({ room, hasCalls: isCall })),
-    ];
+  keptLanes(): ReturnType<typeof readKeptLanes> {
+    return readKeptLanes(this.#options.storage);
   }
 
   async flush(options?: WaitOptions): Promise<void> {
@@ -302,17 +278,6 @@ export class Publisher {
 
   get #maxPending(): number {
     return this.#options.maxPending ?? 100_000;
-  }
-
-  /** Resolves when the call's prediction has run, or has had its time. */
-  async #predicted(call: NewWrite): Promise<NoteStage> {
-    const timer = new Timer(this.#options.clock);
-    const stage = await new Promise<NoteStage>((resolve) => {
-      timer.set(PREDICTION_MS, () => resolve('late'));
-      this.#mirror.lanes.rendered(call).then(() => resolve('predicted'), ignore);
-    });
-    timer.clear();
-    return stage;
   }
 
   #withAddress(write: NewWrite): NewWrite {
@@ -426,35 +391,8 @@ export class Publisher {
     for (const queued of batch) queued.assigned = 0;
     for (const [at, queued] of own.entries()) queued.assigned = appended.writes[at]?.sequence ?? 0;
     this.#mirror.unstored.renumber();
-    this.#keepRenumbered(batch);
+    this.#notes.keepRenumbered(batch);
     return { ...appended, own: new Set(own) };
-  }
-
-  #keep(queued: Queued, write: NewWrite, named: NamedWrites | undefined): void {
-    if (!this.#options.keepUnstored) return;
-    const releaseEarlier = queued.release;
-    queued.release = this.#options.keepUnstored({
-      front: this.#id!,
-      writes: [[queued.number, withNames(write, named)]],
-      checking: this.#checking.values().next().value,
-    });
-    releaseEarlier?.();
-    queued.kept = named && [write, named];
-    for (const it of named?.values() ?? []) ((it as Queued).namedBy ??= new Set()).add(queued);
-  }
-
-  /** A tab that adopts a later write cannot find out which sequence numbers these have got. So this comes before they are stored. */
-  #keepRenumbered(batch: readonly Queued[]): void {
-    for (const later of new Set(batch.flatMap(({ namedBy }) => [...(namedBy ?? [])]))) {
-      if (later.number <= batch.at(-1)!.number) continue;
-      const [write, named] = later.kept!;
-      if ([...named].every(([sequence, it]) => sequence === it.sequence)) continue;
-      this.#keep(
-        later,
-        withFinalNumbers(write, (sequence) => named.get(sequence)?.sequence),
-        new Map(Array.from(named.values(), (it) => [it.sequence, it])),
-      );
-    }
   }
 
   /** The server may have accepted these, and the outbox forgotten them, before a range that has them is stored. */
@@ -477,7 +415,7 @@ export class Publisher {
     }
     for (const it of writes) it.hasFailed = true;
     for (const { number, write, release, reject } of writes) {
-      this.#checking.delete(number);
+      this.#notes.checking.delete(number);
       release?.(true);
       void Promise.resolve(write && lanes.rendered(write)).then(() => reject(error));
     }
@@ -559,23 +497,7 @@ export class Publisher {
   }
 }
 
-/** For a storage whose kept writes nobody verifies. */
-export const countUnsent = (storage: RoomStorage): Promise<Unsent> =>
-  storage
-    .transact('read', async (transaction): Promise<Unsent> => {
-      const { pending = 0, refused = 0, hasLoss } = (await readHead(transaction)) ?? {};
-      const rooms = countRooms((await transaction.list(KEPT_LANES)) as KeptLane[]);
-      return { pending, refused, [hasLoss ? 'unverified' : 'unchecked']: rooms };
-    })
-    .catch(storageFailed);
-
 const adoptedElsewhere = (): Promise<never> =>
   Promise.reject(
     new OutcomeUnknown('another tab has stored the write while this one was suspended'),
   );
-
-function storageFailed(error: unknown): never {
-  if (error instanceof ClientClosed || error instanceof OutcomeUnknown) throw error;
-  const reason = `the outbox cannot be used: ${String(error)}`;
-  throw Object.assign(new RoomError({ errorName: 'StorageFailed', reason }), { cause: error });
-}
