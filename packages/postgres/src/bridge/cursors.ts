@@ -15,7 +15,9 @@ import { findLoss } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import { BULK_NOTES, LAST_NOTE, type BulkSigns } from './partial-rounds.ts';
 import type { Progress } from './progress.ts';
+import { StaleParents } from './stale-parents.ts';
 import { MISSED_RECHECKS, StaleRights } from './stale-rights.ts';
+import type { TopicState } from './topic-states.ts';
 import { watching } from './watch.ts';
 
 /** The topic of rechecks. */
@@ -93,6 +95,7 @@ export class Cursors {
   readonly id: string;
   readonly guard: OptionsGuard;
   readonly staleRights: StaleRights;
+  readonly staleParents: StaleParents;
   /** Those of the app, and `RECHECKS`. */
   readonly topics: readonly string[];
   /** `RECHECKS`, and the topics whose earlier changes a recheck waits for. */
@@ -133,6 +136,7 @@ export class Cursors {
     this.orderedWithRechecks = rulesRead ? [RECHECKS, ...rulesRead] : this.topics;
     this.#rulesRead = rulesRead;
     this.staleRights = new StaleRights(this, rulesRead);
+    this.staleParents = new StaleParents(this);
     this.#restarts = port.restarts();
     this.slices = new WorkSlices(port.clock);
     this.args = this.argsFor(this.topics);
@@ -273,14 +277,15 @@ export class Cursors {
   /** Waits up to `waitMs` for something to collect. */
   async poll(waitMs = 0): Promise<Surveyed> {
     const first = waitMs > 0 ? [watching(this.args, waitMs)] : [];
-    const [polled, [lastNote, hasSignOfFanOut, incarnation]] = await this.sql.run<
-      [Polled, [number, boolean, string]]
+    const [polled, [lastNote, hasSignOfFanOut, incarnation], states] = await this.sql.run<
+      [Polled, [number, boolean, string], TopicState[]?]
     >(
       bookkeeping(
         ...first,
         this.polling,
         LOCALLY_ON_OWN_TABLES,
         `select json_build_array(${LAST_NOTE}, ${mayFanOut(BULK_NOTES)}, odradek.incarnation())::text as answer`,
+        ...this.staleParents.looking,
       ),
     );
     // This comes before a reconciliation, because pages forget the calls whose rows it deletes.
@@ -289,6 +294,7 @@ export class Cursors {
     const hasManyNotes = polled.note !== null && lastNote - polled.note >= BULK_NOTES;
     await this.verified(polled);
     await this.staleRights.holdForCopies(polled.cursors);
+    await this.staleParents.noteLacks(states);
     return {
       ...polled,
       hasManyNotes,

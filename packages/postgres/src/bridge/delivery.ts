@@ -115,6 +115,7 @@ export class Delivery {
   /** Resolves with false if a room had later changes already, and so has not taken these. */
   async write(tallies: Tallies): Promise<boolean> {
     await this.#setAside(this.rejected, tallies);
+    await this.#cursors.staleParents.holdRooms(this.#lanes.values());
     const leftOut: Collected[] = [];
     let ahead = 0;
     await this.#forEachLane(async ({ room, topic, changes, isNew }) => {

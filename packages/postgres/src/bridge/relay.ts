@@ -116,6 +116,7 @@ async function write(
         cursors.requesting('the options were disputed', `topic = any(${texts(disputed)})`),
       ),
     );
+  await cursors.staleParents.noteLack(disputed);
   const changes = taken.filter(
     ({ topic, isOfTable }) => topic !== RECHECKS && !(isOfTable && disputed.includes(topic)),
   );

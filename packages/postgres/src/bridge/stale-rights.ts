@@ -11,6 +11,7 @@ import { bookkeeping, type ReservedConnection } from './connection.ts';
 import { IS_COLLECTED, mayHaveLost } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import type { Progress } from './progress.ts';
+import { linkedTopicsOf } from './stale-parents.ts';
 import { isReconciled, topicStates, whereRechecksWait, type TopicState } from './topic-states.ts';
 
 /** The least time between two looks at the topics of a hold, unless the last step has ended a reconciliation. */
@@ -47,7 +48,9 @@ export class StaleRights {
   readonly #cursors: Cursors;
   /** The topics that rules may read. */
   readonly #topics: readonly string[];
-  /** Those of them that the app has named. */
+  /** These, and the topics whose views read parents. After a loss, everybody waits for them. */
+  readonly #awaited: readonly string[];
+  /** Those that the app has named. */
   readonly #named: readonly string[];
   /** The revision of each topic in which this bridge has looked for a first copy, and has held the pages if there was one. */
   readonly #examined = new Map<string, number>();
@@ -58,6 +61,7 @@ export class StaleRights {
   constructor(cursors: Cursors, rulesRead: readonly string[] | undefined) {
     this.#cursors = cursors;
     this.#topics = rulesRead ?? [...cursors.port.app.topics.keys()];
+    this.#awaited = [...new Set([...this.#topics, ...linkedTopicsOf(cursors.port)])];
     this.#named = rulesRead ?? [];
   }
 
@@ -68,7 +72,8 @@ export class StaleRights {
   /** To be called before the log notes a new incarnation. An ordinary restart has lost nothing, and holds nobody. */
   async holdAfterLoss(incarnation: string): Promise<void> {
     const lost: string[] = [];
-    for (const topic of this.#topics) if (await mayHaveLost(this.#cursors, topic)) lost.push(topic);
+    for (const topic of this.#awaited)
+      if (await mayHaveLost(this.#cursors, topic)) lost.push(topic);
     // Another bridge may have been faster, and what it has written since looks like a loss.
     if (lost.length === 0 || (await this.#cursors.log.incarnation()) === incarnation) return;
     await this.#hold(lost, [], [{}], 'Postgres has lost changes');
@@ -76,9 +81,9 @@ export class StaleRights {
 
   /** To be called with each poll, before a step uses it. */
   async holdForCopies(cursors: readonly Cursor[]): Promise<void> {
-    const due = cursors.filter((it) => it.generation < it.goal && this.#topics.includes(it.topic));
+    const due = cursors.filter((it) => it.generation < it.goal);
     if (cursors.some(({ progress }) => progress !== null && MISSED_RECHECKS in progress)) {
-      const topics = due.map(({ topic }) => topic);
+      const topics = due.map(({ topic }) => topic).filter((it) => this.#awaited.includes(it));
       await this.#hold(topics, [], [{}], 'the log has missed rechecks');
       await this.#cursors.sql.run(
         bookkeeping(
@@ -90,7 +95,10 @@ export class StaleRights {
     const { holder } = cursors[0]!;
     if (this.#holder !== null && holder !== this.#holder) this.#examined.clear();
     this.#holder = holder;
-    const unexamined = due.filter(({ topic, revision }) => this.#examined.get(topic) !== revision);
+    const unexamined = due.filter(
+      ({ topic, revision }) =>
+        this.#topics.includes(topic) && this.#examined.get(topic) !== revision,
+    );
     const named: string[] = [];
     const others: string[] = [];
     for (const it of unexamined)
@@ -142,7 +150,7 @@ export class StaleRights {
     const holds = log.reconciliationHolds();
     if (holds.length === 0 || port.clock.monotonicMs() - this.#lookedMs < LOOK_MS) return;
     this.#lookedMs = port.clock.monotonicMs();
-    const topics = this.#topics.filter((topic) => holds.some((it) => it.topics.includes(topic)));
+    const topics = this.#awaited.filter((topic) => holds.some((it) => it.topics.includes(topic)));
     const hasTurn = `exists (select from ${rows} as it where holder = ${literal(name)})`;
     // The states come last, so that they have the requests for these options.
     const [[mayJudge, incarnation], definitions, states] = await sql.run<

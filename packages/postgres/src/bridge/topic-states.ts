@@ -49,3 +49,8 @@ export function whereRechecksWait(
   if (requests === 1 && kindOf(reasons[0]!) === 'check') return 'nowhere';
   return isNamed || !hasBegun || reasons.map(kindOf).includes('repair') ? 'all' : 'readers';
 }
+
+/** A deploy alone drops no change of a row. If a dispute about its options does, the relay says so (relay.ts). */
+export const mayLackChanges = (state: TopicState): boolean =>
+  state.isInterrupted ||
+  (whereRechecksWait(state, false) !== 'nowhere' && state.reasons.map(kindOf).includes('repair'));

@@ -343,9 +343,9 @@ export class Holds {
         warnings.warn('a bridge has stopped within a recheck: the selected pages wait for one', {
           source,
         });
-      else if (this.#counts(hold))
+      else if (this.#counts(hold) && hold.selections.length > 0)
         warnings.warn(
-          `pages wait until a bridge has reconciled topics that rules may read: see \`bridge.status()\`, and leave a topic that no rule reads out of \`rulesRead\`. ${DROPPED_BRIDGE}`,
+          `pages wait until a bridge has reconciled topics that rules may read, or that have the parents of \`childOf\`: see \`bridge.status()\`, and leave a topic that no rule reads out of \`rulesRead\`. ${DROPPED_BRIDGE}`,
           { source, topics: hold.topics.join() },
         );
     } catch (error) {
