@@ -173,6 +173,20 @@ describe('an upload', () => {
     expect(counted).toEqual({ pending: 0, refused: 0, unverified: 1 });
   });
 
+  it('does not make a sign-out wait again for a connection that has not answered about its writes', async () => {
+    await uploaded(10);
+    const kept = [{ room: 'a', topic: 'messages' }];
+    vi.spyOn(ann.room.front.publisher, 'keptLanes').mockResolvedValue(kept as never);
+    ann.socket.isDead = true;
+    const verify = vi.spyOn(ann.files, 'verify');
+    const onCounted = vi.fn();
+    void ann.front.verifiedUnsent().then(onCounted);
+    await server.pass(6);
+    expect(onCounted).toHaveBeenCalledWith({ pending: 0, refused: 0, unverified: 1 });
+    expect(verify).toHaveResolvedWith({ unverified: 1 });
+    expect(ann.errors).toMatchObject([{ errorName: 'Unavailable' }]);
+  });
+
   it('stays if a restored server denies it while the connection is dead', async () => {
     const file = await uploaded(10);
     await server.pass(70);

@@ -194,8 +194,8 @@ export class DeviceFiles implements FilesPart {
     this.#drafts.reportAwaited(awaited!);
   }
 
-  verify(): Promise<DoubtedFiles> {
-    return this.#lossCheck.verify();
+  verify(isUnheard?: boolean): Promise<DoubtedFiles> {
+    return this.#lossCheck.verify(isUnheard);
   }
 
   hear(message: ToFront): void {

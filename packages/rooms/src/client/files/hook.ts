@@ -39,8 +39,12 @@ export interface FilesPart {
   /** The outbox has met a full quota. */
   makeSpace(): void;
   flush(): Promise<void>;
-  /** Queues the user's files that a restore has lost, and gives up after some seconds. Counts the rooms that are left in doubt. */
-  verify(): Promise<DoubtedFiles>;
+  /**
+   * Queues the user's files that a restore has lost, and gives up after some seconds. Counts the rooms that are left in doubt.
+   *
+   * @param isUnheard - the caller has already waited in vain for a round trip on this connection
+   */
+  verify(isUnheard?: boolean): Promise<DoubtedFiles>;
   /** It also works after `close`. */
   unsent(): UnsentFiles;
   close(): void;

@@ -19,6 +19,7 @@ import type { Review } from './review.ts';
 const VERIFY_MS = 5_000;
 /** A message of the session can overtake the change of the head that it tells of. So the head is read again after this time. */
 const LOOK_MS = 5_000;
+const NO_ANSWER = 'the server has not answered';
 
 export class LossCheck {
   /** Runs in the leading tab. */
@@ -45,19 +46,21 @@ export class LossCheck {
   }
 
   /** As in `FilesPart`. */
-  async verify(): Promise<DoubtedFiles> {
+  async verify(isUnheard = false): Promise<DoubtedFiles> {
     const { catalog, clock, outbox, report, isOnline, makeRoundTrip } = this.#context;
     const signal = new AbortSource();
     const timer = new Timer(clock);
     const overdue = new Promise<never>((_, reject) => {
-      timer.set(VERIFY_MS, () => reject(new Error('the server has not answered')));
+      timer.set(VERIFY_MS, () => reject(new Error(NO_ANSWER)));
     });
     /** Whether the earlier answers of this connection still count. */
     let isAlive = false;
     /** Resolves with whether the server has answered. */
     const ask = async (): Promise<boolean> => {
       await catalog.loaded();
-      isAlive = this.#review.own().length === 0 || (isOnline() && (await makeRoundTrip()));
+      const hasFiles = this.#review.own().length > 0;
+      if (hasFiles && isUnheard) throw new Error(NO_ANSWER);
+      isAlive = !hasFiles || (isOnline() && (await makeRoundTrip()));
       throwIfAborted(signal);
       await this.#settle(signal);
       if (!isOnline()) return false;

@@ -37,10 +37,10 @@ export class SignOutCheck {
     const lanes = await publisher.keptLanes();
     // A database can be restored while the connection lasts.
     const hasCalls = lanes.some((it) => it.hasCalls);
-    const isUnheard = (lanes.length > 0 || mirror.unverified) && (await this.#verify(hasCalls));
+    const isUnheard = (lanes.length > 0 || !!mirror.unverified) && (await this.#verify(hasCalls));
     // The files take some seconds, in which the session may give up on a database, or lose its connection.
     const check = status().connection === 'online' ? this.#told?.check : undefined;
-    const ofFiles = await files?.verify();
+    const ofFiles = await files?.verify(isUnheard);
     const rooms = countRooms(await publisher.keptLanes());
     const atRisk = this.#told && (this.#told.roomsAtRisk ?? 0);
     const { pending, refused, unverified: stored = 0 } = await publisher.unsent();
