@@ -179,7 +179,7 @@ describe('an upload', () => {
     vi.spyOn(ann.room.front.publisher, 'keptLanes').mockResolvedValue(kept as never);
     ann.socket.isDead = true;
     const verify = vi.spyOn(ann.files, 'verify');
-    const onCounted = vi.fn();
+    const onCounted = vi.fn<(counted: unknown) => void>();
     void ann.front.verifiedUnsent().then(onCounted);
     await server.pass(6);
     expect(onCounted).toHaveBeenCalledWith({ pending: 0, refused: 0, unverified: 1 });

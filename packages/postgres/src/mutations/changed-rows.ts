@@ -26,7 +26,12 @@ export interface Noted {
   readonly isDirect: boolean;
   /** Null if any row may have changed. */
   readonly ids: readonly string[] | null;
+  /** As `PAUSE`. */
+  readonly pause: string | null;
 }
+
+/** An SQL expression for the table and the problem of an audience. It is null unless the audience is paused. */
+export const PAUSE = "table_name || ': ' || problem";
 
 /** Whether a stored key, or the name of an audience, belongs to one of the tables. */
 const isIn = (topic: string, key: string, tables: readonly string[]): string =>
@@ -54,7 +59,7 @@ export const notedIn = (
 ): Promise<Noted[]> =>
   select<Noted>(
     sql,
-    `select audience.id as audience, audience.table_name as table, is_direct as "isDirect",
+    `select audience.id as audience, audience.table_name as table, is_direct as "isDirect", ${PAUSE} as pause,
        case when audience.finders ->> noted.tag::text is not null and is_readable and (is_direct or not is_truncated) then array(
          select distinct id from odradek.find(audience, audience.finders ->> noted.tag::text, texts)
        ) end as ids
@@ -167,7 +172,7 @@ export async function waitingFor(
 const unreconciled = (sql: Queryable, log: string, tables: readonly string[]): Promise<Noted[]> =>
   select(
     sql,
-    `select id as audience, table_name as table, true as "isDirect", null as ids from (${audiencesOf(tables)}) as it
+    `select id as audience, table_name as table, true as "isDirect", null as ids, ${PAUSE} as pause from (${audiencesOf(tables)}) as it
      where problem is not null or not exists (
        select from ${cursorOf('$1', 'it.topic')} as cursors join odradek.topics using (topic)
        where keeps = 'all' and cursors.generation >= topics.generation + requests

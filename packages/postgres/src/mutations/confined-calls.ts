@@ -6,8 +6,16 @@ import type { Confinement, ShownValue } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
-import { ARE_NOTES_FULL, OWN_NOTES, blindSpotOf, notedIn, type Noted } from './changed-rows.ts';
+import {
+  ARE_NOTES_FULL,
+  OWN_NOTES,
+  PAUSE,
+  blindSpotOf,
+  notedIn,
+  type Noted,
+} from './changed-rows.ts';
 import type { OpenCall } from './created-parents.ts';
+import { awaitingAudience } from './paused-parents.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 /** A call with more new values is refused. */
@@ -45,14 +53,17 @@ async function findEscape(
 ): Promise<string | undefined> {
   // A role that the function has set may not read the schema.
   await sql.query(restoringRole(opened));
-  const [notes] = await select<{ areFull: boolean | null; blindSpot: string | null }>(
+  const [notes] = await select<{
+    areFull: boolean | null;
+    pause: string | null;
+    blindSpot: string | null;
+  }>(
     sql,
-    `select ${ARE_NOTES_FULL} as "areFull", coalesce(
-       (select min(table_name || ': ' || problem) from odradek.audiences),
-       ${blindSpotOf('select * from odradek.audiences')}
-     ) as "blindSpot"`,
+    `select ${ARE_NOTES_FULL} as "areFull", (select min(${PAUSE}) from odradek.audiences) as pause,
+       ${blindSpotOf('select * from odradek.audiences')} as "blindSpot"`,
   );
   if (notes!.blindSpot !== null) return `its changes cannot be traced in ${notes!.blindSpot}`;
+  if (notes!.pause !== null) throw awaitingAudience(notes!.pause);
   if (notes!.areFull) throw new Error('the triggers note no changes until a bridge has caught up');
 
   const values = await publishedValues(sql);

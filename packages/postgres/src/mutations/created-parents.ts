@@ -10,6 +10,7 @@ import { restoringRole, type Opened, type Refused } from './call-record.ts';
 import {
   ARE_NOTES_FULL,
   OWN_NOTES,
+  PAUSE,
   audiencesOf,
   blindSpotOf,
   namingAuthor,
@@ -20,6 +21,14 @@ import {
 } from './changed-rows.ts';
 import type { Noted, PlacedChange } from './changed-rows.ts';
 import { locksNeededFor, type ParentLocks } from './parent-locks.ts';
+import {
+  awaitingAudience,
+  committedPlacesOf,
+  isUncompilable,
+  parentsOf,
+  unnotedTableOf,
+  type NotedParents,
+} from './paused-parents.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 /** One for the bridge, one for the call, and one that sees what is committed. */
@@ -46,9 +55,14 @@ export async function refusalOfAdoption(
   open: OpenCall,
   check: OrphanCheck,
 ): Promise<Refused | undefined> {
+  let synced: SyncedParents | undefined;
   try {
+    synced = await syncedParentsOf(open, check);
+    if (synced === undefined) return undefined;
+    await open.locks.take(synced.locks);
     return await decide(open, check);
   } catch (error) {
+    if (synced?.pause && isUncompilable(error)) throw awaitingAudience(synced.pause, error);
     if (error instanceof CannotCheck) return failureOf(open.name, error);
     if (isSqlError(error)) return refusalOf(open.name, error);
     throw error;
@@ -56,13 +70,14 @@ export async function refusalOfAdoption(
 }
 
 async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | undefined> {
-  const { call, pool, sql, lockTimeoutMs, locks } = open;
-  const synced = await syncedParentsOf(open, check);
-  if (synced === undefined) return undefined;
-  await locks.take(synced.locks);
+  const { call, pool, sql, lockTimeoutMs } = open;
   const noted = await notedIn(sql, OWN_NOTES, check.parents);
   checkKnown(noted);
-  const parents = (await allRowsOf(sql, noted)).filter((it) => check.canHaveChildren(it));
+  const audiences: NotedParents[] = [];
+  for (const it of noted) audiences.push(await parentsOf(sql, it));
+  const parents = audiences
+    .flatMap(({ places }) => places)
+    .filter((it) => check.canHaveChildren(it));
   if (parents.length === 0) return undefined;
   if ((pool.options?.max ?? Infinity) < POOL_SIZE_MIN) {
     throw new CannotCheck(
@@ -73,13 +88,19 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
   const questions = await inTransaction(pool, async (committed) => {
     await committed.query(`set transaction isolation level repeatable read; set local jit = off;
       set local lock_timeout = ${Math.ceil(lockTimeoutMs)}; set local statement_timeout = ${Math.ceil(call.timeoutMs)}`);
-    const existing = new Set((await allRowsOf(committed, noted)).map(placeOf));
+    const existing = new Set<string>();
+    for (const it of audiences)
+      for (const place of await committedPlacesOf(committed, it)) existing.add(placeOf(place));
     const created = parents.filter((it) => !existing.has(placeOf(it)));
     return created.length > 0 ? questionsAbout(created, open, committed, check) : [];
   });
   for (const question of questions) {
     const refusal = await check.refusalOf(question);
-    if (refusal !== undefined) return refusal;
+    if (refusal === undefined) continue;
+    // Without the values, a row that only looks new may be the cause.
+    const inexact = audiences.find(({ isExact }) => !isExact);
+    if (inexact) throw awaitingAudience(inexact.noted.pause!);
+    return refusal;
   }
   return undefined;
 }
@@ -88,6 +109,9 @@ interface SyncedParents {
   readonly isFull: boolean | null;
   readonly locks: readonly string[];
   readonly blindSpot: string | null;
+  /** That of the paused audiences of parents and children. */
+  readonly pause: string | null;
+  readonly unnoted: string | null;
 }
 
 /**
@@ -102,7 +126,9 @@ async function syncedParentsOf(
   const results: unknown = await sql.query(`${restoringRole(opened)};
     ${namingAuthor(call.user.id, check.parents)};
     select ${ARE_NOTES_FULL} as "isFull",
-      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(audiencesOf(check.parents))} as "blindSpot"
+      ${locksNeededFor(check.parents)} as locks, ${blindSpotOf(audiencesOf(check.parents))} as "blindSpot",
+      (select string_agg(${PAUSE}, '; ') from (${audiencesOf([...check.parents, ...check.children])}) as it) as pause,
+      ${unnotedTableOf(audiencesOf(check.parents))} as unnoted
     where exists (${audiencesOf(check.parents)})`);
   const [row] = (results as { rows: SyncedParents[] }[]).at(-1)!.rows;
   if (row?.blindSpot) {
@@ -110,12 +136,14 @@ async function syncedParentsOf(
       `a childOf needs to see each change of its parents, but syncTable warns of ${row.blindSpot}. Use only subqueries, views and immutable functions there, on tables that can have triggers`,
     );
   }
+  if (row?.unnoted) throw awaitingAudience(`${row.unnoted}: its trigger is disabled or missing`);
   if (row?.isFull) throw new Error('the triggers note no changes until a bridge has caught up');
   return row;
 }
 
 function checkKnown(noted: readonly Noted[]): void {
   const unknown = noted.find(({ ids }) => ids === null);
+  if (unknown?.pause) throw awaitingAudience(unknown.pause);
   if (unknown !== undefined)
     throw new CannotCheck(
       `a childOf needs to know which rows of ${unknown.table} the mutation has changed: tie each table that its syncTable reads to it by an equality of columns, and use delete instead of truncate`,
@@ -133,8 +161,9 @@ async function questionsAbout(
   created: readonly PlacedChange[],
   { call, sql }: OpenCall,
   committed: Queryable,
-  { children }: OrphanCheck,
+  check: OrphanCheck,
 ): Promise<CreatedRows[]> {
+  const children = [...new Set(created.flatMap((it) => check.childrenOf?.(it) ?? check.children))];
   const noted = await notedIn(sql, OWN_NOTES, children);
   checkKnown(noted);
   const direct = noted.filter(({ isDirect }) => isDirect);

@@ -110,6 +110,10 @@ export function listerOf(identity: Identity): string {
 /** An expression may end with a comment. */
 export const enclosed = (expression: string): string => `(${expression}\n)`;
 
+/** A call finds this text in stored evaluators (mutations/paused-parents.ts), so it has to stay as it is. */
+export const textOfValue = (value: string): string =>
+  `nullif(${enclosed(value)}::jsonb, 'null')::text`;
+
 /**
  * Gives `(id, room, key, value)` for the rows that are in a room. The room is computed together with the id, so that
  * Postgres cannot run an expression on a row that was not asked for, where it might fail.
@@ -122,7 +126,7 @@ export const shownRows = (
 ): string =>
   `select id, room, ${key.startsWith(MARKED) ? 'key' : UNMARKED_KEY}, value from (
     select odradek_found as id, odradek_room collate "default" as room, ${enclosed(key)}::text collate "default" as key,
-      nullif(${enclosed(value)}::jsonb, 'null')::text collate "default" as value
+      ${textOfValue(value)} collate "default" as value
     from ${from}, lateral (
       select ${id} as odradek_found, ${enclosed(room)}::text as odradek_room where ${where} offset 0
     ) as odradek_rooms

@@ -29,6 +29,8 @@ export interface OrphanCheck {
     readonly topic: string;
     readonly key: string;
   }): boolean;
+  /** Those of `children` that can be below this row. A server of an earlier version of this package lacks it. */
+  childrenOf?(row: Parameters<OrphanCheck['canHaveChildren']>[0]): readonly string[];
   /** Resolves with undefined if none of the keys has orphans. Rejects if the call has to wait. */
   refusalOf(created: CreatedRows): Promise<DraftRefused | undefined>;
 }

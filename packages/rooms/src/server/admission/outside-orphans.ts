@@ -36,6 +36,8 @@ export function orphanCheckOf(services: Services, isOfPage: boolean): OrphanChec
     children: links.map(({ child }) => child),
     canHaveChildren: ({ room, topic, key }) =>
       problemOfRoom(room) === undefined && tablesBelow({ services, room, topic }, key).length > 0,
+    childrenOf: ({ room, topic, key }) =>
+      tablesBelow({ services, room, topic }, key).map(({ described }) => described.name),
     async refusalOf(created) {
       if (!(await questions.get(services)!(created))) return undefined;
       return isOfPage ? refused('NotAllowed', MAY_NOT_WRITE) : HAS_ORPHANS;
