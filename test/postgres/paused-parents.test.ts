@@ -98,11 +98,13 @@ async function pause(name: string, column: string): Promise<() => Promise<void>>
   return resume;
 }
 
+/** It has no rows. The pages of a room in which a parent changes during a pause are held (stale-parents.test.ts). */
+const CALLERS_ROOM = 'team/2';
 let users = 0;
 
 /** Resolves when the call has ended or has run again. Each has its own user, so that it waits for no other. */
 async function call(text: string): Promise<{ state: string; end: Promise<string> }> {
-  const page = (await broker.connectAs({ id: `user${users++}` })).room('team/1');
+  const page = (await broker.connectAs({ id: `user${users++}` })).room(CALLERS_ROOM);
   const write = await page.mutate(run, text);
   const result = { state: 'waiting', end: write.settled().then(({ state }) => state as string) };
   void result.end.then((state) => (result.state = state));
@@ -116,7 +118,7 @@ async function expectCommit(text: string): Promise<void> {
   const count = async (): Promise<number | null> =>
     (await pool.query('select from odradek.calls where change is not null')).rowCount;
   const before = await count();
-  const page = (await broker.connectAs({ id: `user${users++}` })).room('team/1');
+  const page = (await broker.connectAs({ id: `user${users++}` })).room(CALLERS_ROOM);
   await page.mutate(run, text);
   await expect.poll(count, PATIENCE).toBe(before! + 1);
 }

@@ -56,7 +56,7 @@ export class RangeCounter {
   }
 
   async #pendingIn(lane: Lane, after: number, before: number): Promise<StoredWrite[]> {
-    this.#pending ??= await readPending(this.#transaction, this.#head);
+    if (!this.#pending) this.#pending = await readPending(this.#transaction, this.#head);
     return [this.#pending, this.#added].flatMap((writes) =>
       writes.filter(
         (it) => it.sequence > after && it.sequence < before && isIn(lane, it) && !it.isCancelled,
