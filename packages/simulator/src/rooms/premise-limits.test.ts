@@ -6,6 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { ROOM, startAttachments } from '../testing/attachment-world.ts';
 import { ClientPage, watched } from '../testing/client-page.ts';
+import type { RoomsWorldOptions } from './rooms-world.ts';
 
 type Row = Record<string, string | number | boolean | undefined>;
 
@@ -41,7 +42,7 @@ function gate() {
   return { promise, resolve };
 }
 
-async function start(options: Partial<FrontOptions> = {}) {
+async function start(options: Partial<FrontOptions> = {}, layout: Partial<RoomsWorldOptions> = {}) {
   const isGood = (_: unknown, { value }: { value: Row | null }): boolean => !value?.isBad;
   const app = defineApp({
     topics: { tasks, notes },
@@ -58,7 +59,7 @@ async function start(options: Partial<FrontOptions> = {}) {
       },
     },
   });
-  const { world, run, server } = await startAttachments(app);
+  const { world, run, server } = await startAttachments(app, layout);
   const onServer = server().room(ROOM);
   await run(onServer.publish(tasks, { key: 'a', value: { title: 'public' } }));
   const page = new ClientPage(world, 'bob');
@@ -413,18 +414,21 @@ it('stores a range whose first writes the outbox has forgotten before it is stor
 }, 60_000);
 
 it.each([
-  [true, 1001],
-  [false, 0],
+  { isBad: true, sharesPartitions: false, refusals: 1001, withinMs: 40_000 },
+  { isBad: false, sharesPartitions: false, refusals: 0, withinMs: 40_000 },
+  { isBad: false, sharesPartitions: true, refusals: 0, withinMs: 40_000 },
+  // With peers each refusal leaves a mark, which counts as ten of the 100 records of a second.
+  { isBad: true, sharesPartitions: true, refusals: 1001, withinMs: 120_000 },
 ])(
-  'judges 1,000 unpredicted calls of one tick without delay: %s',
-  async (isBad, refusals) => {
-    const { world, run, page, front, room } = await start();
+  'judges 1,000 unpredicted calls of one tick within the rate limit: %j',
+  async ({ isBad, sharesPartitions, refusals, withinMs }) => {
+    const { world, run, page, front, room } = await start({}, { sharesPartitions });
     page.setOffline(true);
     await world.wait(100);
     await run(Promise.all([room.update(tasks, 'a', { isPrivate: true, isBad }), fill(room)]));
     await run(Promise.all(Array.from({ length: 1000 }, () => room.mutate(anywhere, 'a'))));
     page.setOffline(false);
-    await world.wait(40_000);
+    await world.wait(withinMs);
     expect(front.getSnapshot()).toMatchObject({ pending: 0, refused: refusals });
   },
   60_000,
