@@ -4,8 +4,10 @@
  */
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex } from '@noble/hashes/utils.js';
+import { ClientClosed } from '@odradek/client';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { AppIdentity } from '../../wire/messages.ts';
+import type { RareWarnings } from '../rare-warnings.ts';
 import type { RoomLog } from './writes/appender.ts';
 import type { ServerWriter } from './writes/server-writer.ts';
 
@@ -36,6 +38,11 @@ export interface Lineage {
   /** When a server first ran that signs the ids of events (provenance.ts). */
   readonly signedSinceMs: number;
   readonly topics: readonly TopicLineage[];
+}
+
+interface LineageParts {
+  readonly serverWriter: ServerWriter;
+  readonly warnings: RareWarnings;
 }
 
 type StoredLineage = Omit<Lineage, 'signedSinceMs'> & { readonly signedSinceMs?: number };
@@ -81,14 +88,14 @@ export async function isStateReplaced(
 
 /** The result has an entry for each of `topics`. */
 export async function noteLineage(
-  writer: ServerWriter,
+  parts: LineageParts,
   state: RoomLog,
   topics: readonly NamedId[],
 ): Promise<Lineage> {
   const { random, clock } = state.partition.client.cluster.host;
   const nowMs = Math.ceil(clock.wallTimeMs());
   let lineage: StoredLineage | undefined;
-  await writer.change(state, ROOM, KEY, (stored) => {
+  await parts.serverWriter.change(state, ROOM, KEY, (stored) => {
     const stateId = state.partition.topicId;
     const before: StoredLineage = stored
       ? (JSON.parse(utf8Decode(stored)) as StoredLineage)
@@ -108,16 +115,28 @@ export async function noteLineage(
     const text = JSON.stringify(lineage);
     return stored && utf8Decode(stored) === text ? undefined : utf8Encode(text);
   });
-  const signedSinceMs = lineage!.signedSinceMs ?? (await noteSigning(writer, state, nowMs));
+  const signedSinceMs = lineage!.signedSinceMs ?? (await noteSigning(parts, state, nowMs));
   return { ...lineage!, signedSinceMs };
 }
 
 /** A server also starts with a full disk, so it does not wait for the write. If that fails, the next start notes a later time. */
-async function noteSigning(writer: ServerWriter, state: RoomLog, nowMs: number): Promise<number> {
+async function noteSigning(
+  { serverWriter, warnings }: LineageParts,
+  state: RoomLog,
+  nowMs: number,
+): Promise<number> {
   const { partition } = state;
   const row = await partition.despiteDamage(() => partition.row(ROOM, SIGNED_KEY));
   if (row?.value) return Number(utf8Decode(row.value));
   const value = utf8Encode(String(nowMs));
-  writer.change(state, ROOM, SIGNED_KEY, (stored) => (stored ? undefined : value)).catch(() => {});
+  serverWriter
+    .change(state, ROOM, SIGNED_KEY, (stored) => (stored ? undefined : value))
+    .catch((error: unknown) => {
+      if (error instanceof ClientClosed) return;
+      warnings.warn(
+        'the server could not note since when it signs the ids of events, so its next start notes a later time',
+        { error },
+      );
+    });
   return nowMs;
 }

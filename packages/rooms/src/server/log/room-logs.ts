@@ -132,7 +132,7 @@ export class RoomLogs {
     await this.state.partition.whenUpToDate();
     if (await isStateReplaced(this.state, topics)) this.stateLosses.add();
     await this.stateLosses.whenNoted();
-    this.#lineage = await noteLineage(this.#options.serverWriter, this.state, topics);
+    this.#lineage = await noteLineage(this.#options, this.state, topics);
     for (const topic of topics) await this.#followRooms(topic);
     if (!this.#options.isShared) await this.#inTurn(() => this.#removeUnusedStores());
     await Promise.all(this.all().map(({ partition }) => partition.started));
@@ -326,7 +326,7 @@ export class RoomLogs {
     const isIt = ({ name, id }: Lineage['topics'][number]): boolean =>
       name === topic.name && id === topic.id;
     if (!this.#lineage!.topics.some(isIt))
-      this.#lineage = await noteLineage(this.#options.serverWriter, this.state, [topic]);
+      this.#lineage = await noteLineage(this.#options, this.state, [topic]);
     return this.#lineage!.topics.find(isIt)!.firstId;
   }
 
