@@ -5,7 +5,9 @@
 // A campaign is a test or a simulation that this script repeats with new seeds (campaign/catalogue.mjs). Most campaigns
 // inject faults, such as killed brokers. The exit code is 1 if a campaign found a bug.
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import { parseArguments } from './arguments.mjs';
 import { CAMPAIGNS } from './campaign/catalogue.mjs';
 import { CampaignRecord, keepFailedSeeds } from './campaign/record.mjs';
@@ -98,6 +100,9 @@ async function take(campaign) {
   if (hasFailed) {
     done.failures.push(`${summary}; repeat it with: ${repeat}`);
     print(`\n${output.trimEnd().split('\n').slice(-OUTPUT_LINES_MAX).join('\n')}`);
+    const file = join('.cache', `campaign-${name}.log`);
+    writeFileSync(join(root, file), output);
+    print(`more of this output is in ${file}`);
   }
   const leftMinutes = Math.max(0, Math.ceil((endMs - performance.now()) / 60_000));
   print(
