@@ -172,6 +172,7 @@ export type FromPage =
    * `failed`. The room need not be joined. Only for a server whose `welcome` has `verifies`. With `areCalls`, the writes
    * were confirmed with `isOutside`, and their database is asked instead of the log. It is false if the page knows which
    * writes were confirmed so. If it is absent, `lost` also counts a call that its database has lost, and all later writes.
+   * With `ignoresDeletion` the receipts stand for writes to other rooms too, so a deletion of this room does not void them.
    */
   | {
       type: 'verify';
@@ -180,6 +181,7 @@ export type FromPage =
       topic: string;
       receipts: readonly Receipt[];
       areCalls?: boolean | undefined;
+      ignoresDeletion?: boolean | undefined;
     }
   /**
    * Asks which of this writer's records, from the offset `from` on, have text that was taken back behind `after`. Answered

@@ -465,13 +465,13 @@ describe('if the page has not noticed that its connection is dead', () => {
 
 describe('with more than 1,000 rooms', () => {
   /** The space holds the writes of the last 1,005 rooms, so the first 5 are forgotten. The backup has the first `intact`. */
-  async function startWithForgotten(intact: number, partition?: number) {
+  async function startWithForgotten(intact: number, partition?: number, nameOf = roomOf) {
     const { world } = await startTestWorld();
     const page = new ClientPage(world, 'ann');
     const front = page.front();
     const write = (from: number, to: number): Promise<void> => {
       for (const n of numbers(to).slice(from))
-        void front.room(roomOf(n)).publish(messages, { value: 'x' });
+        void front.room(nameOf(n)).publish(messages, { value: 'x' });
       return world.result(front.flush());
     };
     await page.lead();
@@ -523,6 +523,26 @@ describe('with more than 1,000 rooms', () => {
     const { world, reconnect } = await startWithForgotten(3);
     await world.result(world.servers[0]!.server!.room(roomOf(4)).delete());
     expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost' }]);
+  });
+
+  it('so it is if only forgotten writes were lost', async () => {
+    const inOtherPartition = numbers(3000)
+      .slice(5)
+      .map(roomOf)
+      .filter((it) => partitionOfRoom(it, 2) === 1);
+    const nameOf = (n) => (n < 5 ? roomOf(n) : inOtherPartition[n]);
+    const { world, reconnect } = await startWithForgotten(0, 0, nameOf);
+    const room = numbers(5)
+      .map(roomOf)
+      .findLast((it) => partitionOfRoom(it, 2) === 0)!;
+    await world.result(world.servers[0]!.server!.room(room).delete());
+    expect(await reconnect()).toMatchObject([{ errorName: 'RecordsLost', room }]);
+  });
+
+  it('the deletion of that room is no loss, even if later writes are lost', async () => {
+    const { world, reconnect } = await startWithForgotten(5);
+    await world.result(world.servers[0]!.server!.room(roomOf(4)).delete());
+    expect(await reconnect()).toEqual([]);
   });
 });
 

@@ -134,14 +134,16 @@ export class LaneCheck {
   /** Never settles if the connection ends meanwhile. */
   #ask(
     round: Round,
-    { room, topic, restartedMs }: Pick<KeptLane, 'room' | 'topic' | 'restartedMs'>,
+    lane: KeptLane | LastReceipt,
     receipts: readonly Receipt[],
-    areCalls = restartedMs === undefined ? undefined : false,
+    areCalls = (lane as KeptLane).restartedMs === undefined ? undefined : false,
   ): Promise<Verdict> {
+    const { room, topic } = lane;
+    const ignoresDeletion = 'receipt' in lane || undefined;
     return new Promise((resolve, reject) => {
       if (!this.#context.isPresent(round)) return;
       this.#context.server.request(
-        { type: 'verify', room, topic, receipts, areCalls },
+        { type: 'verify', room, topic, receipts, areCalls, ignoresDeletion },
         (answer) => {
           if (answer.type === 'verified') resolve(answer);
           else if (answer.type !== 'failed') return;

@@ -19,7 +19,7 @@ export interface Round {
   readonly withCalls: Set<string>;
   /** The rooms that have got no verdict, and whose writes need not wait for one. */
   readonly skipped: Set<string>;
-  /** The receipts about which the server cannot tell, as in a deleted room. They count as lost if any write is. */
+  /** The receipts about which the server cannot tell, as for a topic that it lacks. They count as lost if any write is. */
   readonly untold: Set<LastReceipt>;
   hasLoss: boolean;
   /** How many rooms were due when the postponed ones were last asked again, and whether that has changed nothing. */

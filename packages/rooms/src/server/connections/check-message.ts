@@ -119,6 +119,7 @@ const FIELDS: {
     receipts: (value) =>
       Array.isArray(value) && value.length <= VERIFIED_MAX && value.every(receipt),
     areCalls: optional(boolean),
+    ignoresDeletion: optional(boolean),
   },
   write: {
     acceptedMs: optional(number),

@@ -194,6 +194,7 @@ export class PageChecks {
         author: account.id,
         receipts: check.receipts,
         isDenied: !mayRead,
+        ignoresDeletion: check.ignoresDeletion,
       };
       if (check.areCalls)
         return { type: 'verified', id, lost: 0, lostCalls: await this.#lostCalls(claim) };

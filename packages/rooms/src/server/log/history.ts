@@ -20,6 +20,8 @@ export interface Claim {
   readonly receipts: readonly Receipt[];
   /** The author may not read the room, and so must not learn whether it was deleted. */
   readonly isDenied?: boolean;
+  /** As in the message `verify`. */
+  readonly ignoresDeletion?: boolean | undefined;
 }
 
 /**
@@ -59,12 +61,15 @@ export async function verify(
 /** Offsets repeat after a restore, so only the time tells whether a deletion, or an erasure of the author, has come after a write. */
 export async function deletedMs(
   logs: RoomLogs,
-  { topic, room, isDenied }: Pick<Claim, 'topic' | 'room' | 'isDenied'>,
+  { topic, room, isDenied, ignoresDeletion }: Omit<Claim, 'writer' | 'author' | 'receipts'>,
   author: string,
 ): Promise<number | undefined> {
   const { partition } = logs.of(topic, room);
   const offset = await partition.ask(({ rooms, events }) =>
-    Math.max(isDenied ? -1 : rooms.get(room).deletedAt, events.erasedAt(room, author)),
+    Math.max(
+      isDenied || ignoresDeletion ? -1 : rooms.get(room).deletedAt,
+      events.erasedAt(room, author),
+    ),
   );
   const [mark] = offset < 0 ? [] : (await partition.read(room, [offset])).records;
   const erasureMs = await erasedMs(logs, topic, author);
