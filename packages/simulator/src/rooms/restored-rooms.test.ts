@@ -530,7 +530,7 @@ describe('with more than 1,000 rooms', () => {
       .slice(5)
       .map(roomOf)
       .filter((it) => partitionOfRoom(it, 2) === 1);
-    const nameOf = (n) => (n < 5 ? roomOf(n) : inOtherPartition[n]);
+    const nameOf = (n: number) => (n < 5 ? roomOf(n) : inOtherPartition[n]!);
     const { world, reconnect } = await startWithForgotten(0, 0, nameOf);
     const room = numbers(5)
       .map(roomOf)
