@@ -8,7 +8,7 @@ import {
 import type { RoomServer } from '../api.ts';
 import type { Pages } from '../connections/pages.ts';
 import { lacksItsFiles } from '../erasure/postponed-files.ts';
-import { topicOf } from '../server-code/server-room.ts';
+import { topicOf } from '../server-code/room-arguments.ts';
 import { describeActivity } from './activity-answer.ts';
 import type { Fields } from './question-desk.ts';
 import { listOnline, listStored, summariesOf } from './summaries.ts';

@@ -14,7 +14,7 @@ import { LIST_OPTIONS } from './option-tables.ts';
 import type { ListRooms } from '../readers/list-rooms.ts';
 import { roomOwner } from './room-owner.ts';
 import { nameOfTopic } from './room-calls.ts';
-import { topicOf } from './server-room.ts';
+import { topicOf } from './room-arguments.ts';
 import type { Services } from '../services.ts';
 import { TracedRoom } from './traced-room.ts';
 

@@ -5,7 +5,7 @@ import { messageOf, rethrowAppError } from '@odradek/ports/errors';
 import { checkNoOptions, checkOptions } from '@odradek/ports/options';
 import type { AnyTopic, User } from '../../app/rules.ts';
 import { decodeOwnValue } from '../../records/own-value.ts';
-import { isEventTable, storingTopicOf, topicOrTable } from '../../app/tables.ts';
+import { isEventTable, storingTopicOf } from '../../app/tables.ts';
 import type { FileRef } from '../../files/reference.ts';
 import type { Mutation } from '../../mutations/api.ts';
 import type { Preloaded } from '../../preload/format.ts';
@@ -18,14 +18,12 @@ import { splitWith, type Planned } from '../../queries/relations/option.ts';
 import { withRelated } from '../../queries/relations/plan.ts';
 import type { Branch } from '../../queries/relations/steps.ts';
 import { PAGE_LIMIT, selectionOf } from '../../queries/selection.ts';
-import { keyInTable, splitName, storedKeyOf, tableOfKey } from '../../queries/tables.ts';
+import { keyInTable } from '../../queries/tables.ts';
 import { withoutHidden } from '../../records/hidden-fields.ts';
-import { problemOfKey } from '../../records/keys.ts';
 import { decodeRecords } from '../../wire/records.ts';
 import { isNewer } from '../admission/gate.ts';
 import { newerRowsError } from '../readers/select-once.ts';
 import { editOf } from '../../records/changes.ts';
-import { PAGE_RECORDS_MAX } from '../../wire/messages.ts';
 import type {
   MutateOptions,
   OnlineMember,
@@ -58,6 +56,16 @@ import type { Written } from '../log/writes/server-writer.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import { convertInSteps, readRoom } from './owner-reads.ts';
 import type { AttachFileOptions, FileSource, FileStream, ReadFileOptions } from './file-api.ts';
+import {
+  checkAuthor,
+  checkLast,
+  checkUser,
+  checkedKey,
+  namesUser,
+  storedKeyIn,
+  topicOf,
+  userIn,
+} from './room-arguments.ts';
 import { attachFile, readFile } from './room-files.ts';
 import { checkRoomName } from './room-calls.ts';
 import type { NamedEvent, RoomOwner } from './room-owner.ts';
@@ -70,63 +78,6 @@ export interface RoomParts {
   readonly owner: RoomOwner;
   readonly order: CallOrder;
   readonly ready: Promise<void>;
-}
-
-export function topicOf({ app }: Services, topic: { readonly name: string } | string): AnyTopic {
-  const name = typeof topic === 'string' ? topic : topic?.name;
-  const found = topicOrTable(app, name);
-  if (found === undefined)
-    throw new RangeError(`the app has no topic ${JSON.stringify(name)}: add it to \`topics\``);
-  return found;
-}
-
-function checkLast(last: number): void {
-  if (!(Number.isInteger(last) && last >= 1 && last <= PAGE_RECORDS_MAX))
-    throw new RangeError(`\`last\` is ${last}: use 1 to ${PAGE_RECORDS_MAX}`);
-}
-
-function checkUser(user: User | undefined): void {
-  if (typeof user?.id !== 'string' || user.id === '')
-    throw new TypeError('`user` must be a user with an `id`, as `authenticate` returns it');
-}
-
-/** Undefined only if the options do not name a user. A visitor who is not logged in must not get all rows. */
-function userIn(options: ServerQueryOptions | undefined): User | undefined {
-  if (!namesUser(options)) return undefined;
-  checkUser(options!.user);
-  return options!.user;
-}
-
-function namesUser(options: ServerQueryOptions | undefined): boolean {
-  if ('user' in Object(options)) return true;
-  // A user without braces, or a name such as `asUser` or `userId`.
-  const stray = Object.keys(Object(options)).find((name) => /^id$|user/i.test(name));
-  if (stray === undefined) return false;
-  throw new RangeError(`\`${stray}\` is not an option: to read as a user, pass { user }`);
-}
-
-function checkAuthor(author: unknown): void {
-  if (author !== null && typeof author !== 'string')
-    throw new RangeError('`author` must be the id of a user');
-}
-
-function storedKeyIn({ name, keep }: AnyTopic, key: string | null): string | null {
-  if (keep !== 'latest') return key;
-  const [, table] = splitName(name);
-  if (table === '' && tableOfKey(key) !== '')
-    throw new RangeError(`a key of ${name} cannot begin like that of a table`);
-  if (table === '') return key;
-  if (typeof key !== 'string') throw new RangeError(`a row of ${name} needs a text as its key`);
-  return storedKeyOf(table, key);
-}
-
-/** Returns the stored key. */
-function checkedKey(topic: AnyTopic, key: string): string {
-  const { name, keep } = topic;
-  if (keep !== 'latest') throw new RangeError(`${name} has events, not rows`);
-  const problem = problemOfKey(typeof key === 'string' ? key : '');
-  if (problem !== undefined) throw new RangeError(problem);
-  return storedKeyIn(topic, key)!;
 }
 
 const onlyOffset = ({ offset }: Written): { readonly offset: number } => ({ offset });
