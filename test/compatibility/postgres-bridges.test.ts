@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { postgres, type Postgres } from '@odradek/postgres';
-import { defineApp, topic } from '@odradek/rooms';
+import { childOf, defineApp, table, topic } from '@odradek/rooms';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
@@ -202,3 +202,41 @@ it.each([true, false])(
     await until(() => postgres(pool).install().then(isUpgraded));
   },
 );
+
+it('takes the turn from a bridge of 0.3.0 that would write children while their parents are paused', async () => {
+  const { pool, old, connect, column } = await start();
+  const notes = table<{ of: number }>(items, 'notes', { indexes: { byItem: ['of'] } });
+  await pool.query(`alter table items add label text; insert into items values (1);
+    create table notes (id integer primary key, item integer)`);
+  await old.syncTable('items', { ...ITEMS, value: "json_build_object('label', label)" });
+  const present = postgres(connect('owner'));
+  const value = "json_build_object('of', item)";
+  await present.syncTable('notes', { ...ITEMS, topic: notes, value });
+  await using broker = await startBroker({
+    app: defineApp({
+      topics: { items, notes },
+      authenticate: () => undefined,
+      rooms: { shop: { read: () => true, view: { notes: childOf(items, 'of') } } },
+      limits: { ruleTimeoutMs: 500 },
+    }),
+    port: 0,
+    logger: quietLogger('shop'),
+  });
+  const holders = () => column('select distinct holder from odradek.cursors');
+  await using bridge = present.bridge(broker);
+  await bridge.caughtUp();
+  const own = await holders();
+  await using oldBridge = old.bridge(broker);
+  await oldBridge.caughtUp();
+  expect(await holders()).not.toEqual(own);
+
+  await pool.query('alter table items rename label to hidden');
+  await expect.poll(holders).toEqual(own);
+  await pool.query('insert into notes values (1, 1)');
+  const room = broker.room('shop');
+  await until(async () => (await room.get(notes, '1')) !== undefined);
+  const read = () => room.read(notes, { user: { id: 'ann' } }).catch((error) => error.errorName);
+  expect(await read()).toBe('RuleFailed');
+  await pool.query('alter table items rename hidden to label');
+  await expect.poll(read).toHaveLength(1);
+});

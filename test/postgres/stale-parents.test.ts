@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { postgres, type Bridge } from '@odradek/postgres';
-import type { BridgePort } from '@odradek/rooms/bridges';
+import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
 import { childOf, defineApp, table, topic } from '@odradek/rooms/strict';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { backUpBroker, restoreBroker } from '../../packages/node/src/backup.ts';
@@ -21,8 +21,15 @@ import { until } from '../support/until.ts';
 
 const orders = topic<{ isPrivate: boolean }>('orders', { keep: 'latest' });
 const notes = table<{ of: string }>(orders, 'notes', { indexes: { byOrder: ['of'] } });
+const tags = table(orders, 'tags');
+const members = topic('members', { keep: 'latest' });
+const teams = topic('teams', { keep: 'latest' });
 const HIDE = 'update orders set private = true';
 const SECRET = "insert into notes values ('secret', 'a', 'north')";
+
+const POLLING = 'select odradek.poll(';
+const TAKING_TURN = 'set holder = ';
+const PATIENCE = { timeout: 20_000 };
 
 let server: PostgresServer;
 let count = 0;
@@ -32,8 +39,8 @@ afterAll(() => server[Symbol.asyncDispose]());
 const run = (program: string, ...args: string[]): Promise<unknown> =>
   promisify(execFile)(postgresProgram(program), args);
 
-/** No rule reads a topic. After each write of the bridge to the room `north`, `seen` gets the notes that a page would get. */
-async function start() {
+/** After each write of the bridge to the room `north`, `seen` gets the notes that a page would get. */
+async function start(rulesRead: (typeof members)[] = []) {
   const folder = await temporaryFolder();
   onTestFinished(async () => folder[Symbol.asyncDispose]());
   const at = (file: string): string => join(folder.path, file);
@@ -45,6 +52,8 @@ async function start() {
   onTestFinished(() => pool.end());
   await pool.query(`create table orders (id text primary key, private boolean, site text);
     create table notes (id text primary key, parent text, site text);
+    create table tags (id text primary key, label text);
+    create table members (id text primary key); create table teams (id text primary key, label text);
     insert into orders values ('a', false, 'north'); insert into notes values ('open', 'a', 'north')`);
   const db = postgres(pool);
   const value = "json_build_object('isPrivate', private)";
@@ -54,8 +63,11 @@ async function start() {
     room: 'site',
     value: "json_build_object('of', parent)",
   });
+  const labelled = { room: "'north'", value: "json_build_object('label', label)" };
+  await db.syncTable('tags', { topic: tags, ...labelled });
+  await db.syncTable('teams', { topic: teams, ...labelled });
   const app = defineApp({
-    topics: { orders, notes },
+    topics: { orders, notes, tags, members, teams },
     authenticate: () => undefined,
     rooms: {
       ':site': {
@@ -71,14 +83,18 @@ async function start() {
   onTestFinished(() => broker.stop());
 
   /** As a page gets them, or the name of the error. */
-  const shown = (site = 'north'): Promise<string> =>
+  const shown = (site = 'north', id = 'ann'): Promise<string> =>
     broker
       .room(site)
-      .read(notes, { user: { id: 'ann' } })
+      .read(notes, { user: { id } })
       .then(
         (rows) => rows.map(({ key }) => key).join(),
         (error) => error.errorName,
       );
+  async function sourceLog(): Promise<SourceLog> {
+    const port = broker.bridgePort();
+    return port.logOf((await port.sources())[0]!);
+  }
   const seen: string[] = [];
   const afterNextWrite: (() => Promise<unknown>)[] = [];
   let bridge: Bridge;
@@ -94,14 +110,23 @@ async function start() {
       };
       return { ...log, write };
     };
-    return (bridge = db.bridge({ bridgePort: () => ({ ...port, logOf }) }, { rulesRead: [] }));
+    return (bridge = db.bridge({ bridgePort: () => ({ ...port, logOf }) }, { rulesRead }));
   }
   await startBridge().caughtUp();
   onTestFinished(() => bridge.stop());
   expect(await shown()).toBe('open');
   return {
-    ...{ pool, url, at, seen, shown, afterNextWrite },
+    ...{ pool, db, url, at, seen, shown, afterNextWrite, startBridge, sourceLog },
     bridge: () => bridge,
+    broker: () => broker,
+    /** The topics that the holds of the server wait for. */
+    awaited: async (): Promise<string[]> =>
+      (await sourceLog()).reconciliationHolds().flatMap(({ topics }) => topics),
+    /** Renames a column, and resolves when the bridge has noticed. */
+    async pause(name: string, column: string): Promise<void> {
+      await pool.query(`alter table ${name} rename ${column} to hidden`);
+      await until(async () => (await bridge.status()).tables.some((it) => it.problem !== null));
+    },
     isStored: async (): Promise<boolean> =>
       (await broker.room('north').get(notes, 'secret')) !== undefined,
     async backUpLog(): Promise<void> {
@@ -164,4 +189,122 @@ it('shows no new child under a parent that a restore of the log has made public'
   await restoreLog(() => afterNextWrite.push(() => pool.query(SECRET)));
   await until(async () => (await isStored()) && (await shown()) === '');
   expect(seen.join()).not.toContain('secret');
+});
+
+it('lets the users of a first copy go on while a table of parents is paused', async () => {
+  const { pool, db, shown, isStored, pause, broker, awaited } = await start([members]);
+  await pause('orders', 'private');
+  await pool.query(
+    `update orders set hidden = true; ${SECRET}; insert into members values ('ann')`,
+  );
+  await until(isStored);
+  await db.syncTable('members', { topic: members, room: "'north'" });
+  await until(async () => (await broker().room('north').get(members, 'ann')) !== undefined);
+  await expect.poll(awaited, PATIENCE).toEqual(['orders']);
+  expect([await shown(), await shown('south')]).toEqual(['RuleFailed', '']);
+});
+
+it('lets only the users of a recheck wait for a paused topic, also after a first copy', async () => {
+  const { pool, db, shown, pause, broker, awaited } = await start([members, teams]);
+  await pause('teams', 'label');
+  await pool.query(`select odradek.recheck(user_id => 'ann'); insert into members values ('ann')`);
+  await expect.poll(awaited).toEqual(['teams']);
+  await db.syncTable('members', { topic: members, room: "'north'" });
+  await until(async () => (await broker().room('north').get(members, 'ann')) !== undefined);
+  await expect.poll(awaited, PATIENCE).toEqual(['teams']);
+  expect([await shown(), await shown('north', 'bob')]).toEqual(['RuleFailed', 'open']);
+});
+
+it('holds no other room when Postgres is restored to a table of parents that cannot be read', async () => {
+  const { pool, url, at, seen, shown, bridge, startBridge, isStored } = await start();
+  await bridge().stop();
+  await pool.query(`alter table orders rename private to hidden`);
+  await run('pg_dump', '--format=custom', '--file', at('dump'), url);
+  await pool.query(`alter table orders rename hidden to private; ${HIDE}; ${SECRET}`);
+  await startBridge().caughtUp();
+  await run('pg_restore', '--clean', '--single-transaction', '--dbname', url, at('dump'));
+  await until(async () => (await bridge().status()).tables.some((it) => it.problem !== null));
+  await expect.poll(() => shown('south'), PATIENCE).toBe('');
+  await pool.query('alter table orders rename hidden to private');
+  await until(async () => !(await isStored()) && (await shown()) === 'open');
+  expect(seen.join()).not.toContain('secret');
+});
+
+it('holds no room while only a table without parents or children is paused', async () => {
+  const { pool, seen, isStored, pause, awaited } = await start();
+  await pause('tags', 'label');
+  await pool.query(SECRET);
+  await until(async () => (await isStored()) && seen.length > 1);
+  await expect.poll(() => seen.at(-1), PATIENCE).toBe('open,secret');
+  expect(await awaited()).toEqual([]);
+});
+
+it('keeps a room held while any table of its topic is paused, because no row is swept then', async () => {
+  const { pool, shown, bridge, isStored, pause } = await start();
+  await pause('orders', 'private');
+  await pool.query(`alter table tags rename label to hidden; ${SECRET}`);
+  await until(isStored);
+  await pool.query('alter table orders rename hidden to private');
+  await until(async () => {
+    const { tables, reconciliations } = await bridge().status();
+    const paused = tables.filter(({ problem }) => problem !== null).map((it) => it.table);
+    return paused.join() === 'public.tags' && reconciliations.length === 0;
+  });
+  expect(await shown()).toBe('RuleFailed');
+  await pool.query('alter table tags rename hidden to label');
+  await until(async () => (await shown()) === 'open,secret');
+});
+
+it('neither polls nor passes the turn on while a hold waits for the end of a pause', async () => {
+  const { pool, url, shown, isStored, pause, bridge, broker } = await start();
+  await pause('orders', 'private');
+  await pool.query(SECRET);
+  await until(isStored);
+  /** Starts a bridge, and lists its statements. */
+  async function startWatched(): Promise<{ count(text: string): number }> {
+    const own = poolOf(url);
+    const statements: string[] = [];
+    own.on('connect', (client) => {
+      const query = client.query.bind(client) as (...all: unknown[]) => never;
+      client.query = (...all: unknown[]) => (
+        statements.push(JSON.stringify(all[0])),
+        query(...all)
+      );
+    });
+    const added = postgres(own).bridge(broker(), { rulesRead: [] });
+    onTestFinished(() => added.stop().then(() => own.end()));
+    const count = (text: string): number => statements.filter((it) => it.includes(text)).length;
+    await until(() => count(TAKING_TURN) > 0);
+    return { count };
+  }
+  await bridge().stop();
+  const standby = await startWatched();
+  const leader = await startWatched();
+  const turns = (): number => standby.count(TAKING_TURN) + leader.count(TAKING_TURN);
+  const standBy = (polls: number, from = standby.count(POLLING)): Promise<void> =>
+    until(() => standby.count(POLLING) >= from + polls);
+  await standBy(2);
+  const before = turns();
+  // A standby polls twice a second, and takes the turn after two seconds without progress.
+  await standBy(8);
+  expect(turns()).toBe(before);
+  // Each attempt to repair the table is a commit, after which the leader looks again.
+  await until(async () => {
+    const polls = leader.count(POLLING);
+    await standBy(2);
+    return leader.count(POLLING) === polls;
+  });
+  await pool.query('alter table orders rename hidden to private');
+  await until(async () => (await shown()) === 'open,secret');
+});
+
+it('keeps the shared hold of 6d19eafbf for a paused table of parents, and ends it with the pause', async () => {
+  const { pool, shown, pause, sourceLog, awaited, bridge } = await start();
+  await pause('orders', 'private');
+  await (await sourceLog()).holdUntilReconciled({ topics: ['orders'] }, [{ room: 'north' }]);
+  await bridge().reconcile({ topic: teams });
+  expect(await shown()).toBe('RuleFailed');
+  await pool.query('alter table orders rename hidden to private');
+  await expect.poll(awaited).toEqual([]);
+  expect(await shown()).toBe('open');
 });

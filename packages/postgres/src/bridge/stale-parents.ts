@@ -4,17 +4,16 @@
  * until the topic is reconciled.
  *
  * The hold begins without any room, as soon as the lack is known. It then remembers the lack, whose reason a later request can replace.
+ * A pause begins it only in a table of parents or children. But any pause prolongs it, because a reconciliation then leaves stray rows in the rooms.
  */
 import { joinName, splitName, tableOfKey } from '@odradek/rooms/bridges';
 import type { BridgePort, OutsideChange, SourceLog } from '@odradek/rooms/bridges';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
-import { mayLackChanges, topicStates, type TopicState } from './topic-states.ts';
+import { awaitsRepair, topicStates, type TopicState } from './topic-states.ts';
 
 /** If a step writes to more further rooms, everybody is held. */
 const ROOMS_AT_ONCE = 100;
 const ROOMS_MAX = 1000;
-/** No page can be in it. */
-const NO_ROOM = '\u0000';
 
 /** What this file needs of the class `Cursors`, which holds it. */
 interface Cursors {
@@ -30,6 +29,12 @@ interface Lane {
   readonly changes: readonly OutsideChange[];
 }
 
+/** The rooms that this bridge has added to a hold, which has had that position since. */
+interface Held {
+  readonly rooms: ReadonlySet<string> | 'all';
+  readonly position: number;
+}
+
 const linkedTablesOf = ({ app }: BridgePort): string[] =>
   (app.links ?? []).flatMap(({ parent, child }) => [parent, child]);
 
@@ -42,8 +47,8 @@ export class StaleParents {
   readonly #cursors: Cursors;
   readonly #tables: ReadonlySet<string>;
   readonly #topics: readonly string[];
-  /** The rooms that this bridge has added to the hold, which has had that position since. */
-  #held: { readonly rooms: Set<string> | 'all'; readonly position: number } | undefined;
+  /** By topic. */
+  readonly #held = new Map<string, Held>();
 
   constructor(cursors: Cursors) {
     this.#cursors = cursors;
@@ -56,55 +61,74 @@ export class StaleParents {
     return this.#topics.length > 0 ? [topicStates(this.#cursors.rows, this.#topics)] : [];
   }
 
-  noteLacks(states: readonly TopicState[] = []): Promise<void> {
-    return this.noteLack(states.filter(mayLackChanges).map(({ topic }) => topic));
+  /** Whether a lack has been noted, and the topic is not reconciled yet. */
+  isLacking(topic: string): boolean {
+    return this.#holdFor(topic) !== undefined;
   }
 
-  async noteLack(topics: readonly string[]): Promise<void> {
-    const added = topics.filter((it) => this.#topics.includes(it) && !this.#holdFor(it));
-    if (added.length === 0) return;
-    await this.#cursors.log.holdUntilReconciled({ topics: added }, []);
-    // A server knows a hold only when it has read it back, which this waits for.
-    await this.#cursors.port.recheck({ room: NO_ROOM });
+  noteLacks(states: readonly TopicState[] = []): Promise<void> {
+    return this.noteLack(states.filter((it) => this.#mayLack(it)).map(({ topic }) => topic));
+  }
+
+  noteLack(topics: readonly string[]): Promise<void> {
+    return this.noteLoss(topics.filter((it) => !this.isLacking(it)));
+  }
+
+  /** As `noteLack`, but it also renews a hold, which the bridge that has the turn may be about to end. */
+  async noteLoss(topics: readonly string[]): Promise<void> {
+    const linked = topics.filter((it) => this.#topics.includes(it));
+    await Promise.all(linked.map((topic) => this.#extendHold(topic, [])));
   }
 
   /** To be called before the lanes are written. */
   async holdRooms(lanes: Iterable<Lane>): Promise<void> {
     if (this.#topics.length === 0) return;
     const linked = [...lanes].filter(({ topic, changes }) =>
-      changes.some(({ key }) => key !== null && this.#tables.has(joinName(topic, tableOfKey(key)))),
+      changes.some(({ key }) => key !== null && this.#isLinked(topic, key)),
     );
     if (linked.length === 0) return;
-    const { sql, log, port } = this.#cursors;
     // The round that has brought these changes may also have suspended an audience.
-    const [states] = await sql.run<[TopicState[]]>(bookkeeping(...this.looking));
-    const lacking = states.filter(mayLackChanges).map(({ topic }) => topic);
-    const stale = linked.filter(({ topic }) => lacking.includes(topic) || this.#holdFor(topic));
-    if (stale.length === 0) return;
-    const topics = [...new Set(stale.map(({ topic }) => topic))];
-    const isSameHold = topics.every((it) => this.#holdFor(it)?.position === this.#held?.position);
-    const held = (isSameHold && this.#held?.rooms) || new Set<string>();
+    const [states] = await this.#cursors.sql.run<[TopicState[]]>(bookkeeping(...this.looking));
+    for (const state of states) {
+      const rooms = linked.filter(({ topic }) => topic === state.topic).map(({ room }) => room);
+      if (this.#mayLack(state) || this.isLacking(state.topic)) await this.#add(state.topic, rooms);
+    }
+  }
+
+  async #add(topic: string, written: readonly string[]): Promise<void> {
+    const { port } = this.#cursors;
+    const last = this.#held.get(topic);
+    const isSameHold = last !== undefined && last.position === this.#holdFor(topic)?.position;
+    const held = isSameHold ? last.rooms : new Set<string>();
     if (held === 'all') return;
-    const rooms = new Set(stale.map(({ room }) => room).filter((room) => !held.has(room)));
-    if (rooms.size === 0) return;
-    const isAll = rooms.size > ROOMS_AT_ONCE || held.size + rooms.size > ROOMS_MAX;
-    const selections = isAll ? [{}] : Array.from(rooms, (room) => ({ room }));
-    await log.holdUntilReconciled({ topics }, selections);
+    const rooms = written.filter((room) => !held.has(room));
+    if (rooms.length === 0) return;
+    const isAll = rooms.length > ROOMS_AT_ONCE || held.size + rooms.length > ROOMS_MAX;
+    const selections = isAll ? [{}] : rooms.map((room) => ({ room }));
+    await this.#extendHold(topic, selections);
+    const position = this.#holdFor(topic)?.position ?? 0;
     await Promise.all(selections.map((it) => port.recheck(it)));
-    const hold = this.#holdFor(topics[0]!);
-    this.#held = hold && {
-      rooms: isAll ? 'all' : new Set([...held, ...rooms]),
-      position: hold.position,
-    };
+    this.#held.set(topic, { rooms: isAll ? 'all' : new Set([...held, ...rooms]), position });
     if (held.size === 0)
-      port.logger.info('rooms wait until the parents of their rows are reconciled', {
-        topics: topics.join(),
-      });
+      port.logger.info('rooms wait until the parents of their rows are reconciled', { topic });
+  }
+
+  #extendHold(topic: string, selections: readonly { room?: string }[]): Promise<void> {
+    return this.#cursors.log.holdUntilReconciled({ topics: [topic], cause: 'parents' }, selections);
+  }
+
+  /** `name` is a stored key, or the name of an audience. */
+  #isLinked(topic: string, name: string): boolean {
+    return this.#tables.has(joinName(topic, tableOfKey(name)));
+  }
+
+  #mayLack(state: TopicState): boolean {
+    return state.interrupted.some((it) => this.#isLinked(state.topic, it)) || awaitsRepair(state);
   }
 
   #holdFor(topic: string): { readonly position: number } | undefined {
     return this.#cursors.log
       .reconciliationHolds()
-      .find((it) => !it.isForReaders && it.topics.includes(topic));
+      .find(({ cause, topics }) => cause === 'parents' && topics[0] === topic);
   }
 }

@@ -4,14 +4,19 @@
  *
  * Each cause of a hold stays in the database or the log until the hold is in force. So the next bridge repeats what one has left undone.
  */
-import type { AwaitedTopics, BridgePort, SourceLog } from '@odradek/rooms/bridges';
+import type {
+  AwaitedTopics,
+  BridgePort,
+  ReconciliationHold,
+  SourceLog,
+} from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
 import { IS_COLLECTED, mayHaveLost } from './losses.ts';
 import type { OptionsGuard } from './options-guard.ts';
 import type { Progress } from './progress.ts';
-import { linkedTopicsOf } from './stale-parents.ts';
+import { linkedTopicsOf, type StaleParents } from './stale-parents.ts';
 import { isReconciled, topicStates, whereRechecksWait, type TopicState } from './topic-states.ts';
 
 /** The least time between two looks at the topics of a hold, unless the last step has ended a reconciliation. */
@@ -19,6 +24,8 @@ const LOOK_MS = 250;
 
 /** A field in the `progress` of a log's cursor of rechecks. */
 export const MISSED_RECHECKS = 'hasMissedRechecks';
+
+const RECHECK = 'a recheck';
 
 type Selection = Parameters<BridgePort['recheck']>[0];
 
@@ -29,6 +36,7 @@ interface Cursors {
   readonly log: SourceLog;
   readonly id: string;
   readonly guard: OptionsGuard;
+  readonly staleParents: StaleParents;
   readonly rows: string;
   readonly hasLogRestarted: boolean;
   updating(changes: string, condition: string): string;
@@ -48,7 +56,7 @@ export class StaleRights {
   readonly #cursors: Cursors;
   /** The topics that rules may read. */
   readonly #topics: readonly string[];
-  /** These, and the topics whose views read parents. After a loss, everybody waits for them. */
+  /** These, and the topics whose views read parents. After a restore of the log, everybody waits for them. */
   readonly #awaited: readonly string[];
   /** Those that the app has named. */
   readonly #named: readonly string[];
@@ -57,6 +65,8 @@ export class StaleRights {
   /** The bridge that had the turn at the last poll. */
   #holder: string | null = null;
   #lookedMs = -Infinity;
+  /** The holds as JSON, if the last `release` has found that each of them waits for a change in the database. */
+  #waiting: string | undefined;
 
   constructor(cursors: Cursors, rulesRead: readonly string[] | undefined) {
     this.#cursors = cursors;
@@ -65,8 +75,10 @@ export class StaleRights {
     this.#named = rulesRead ?? [];
   }
 
-  get isHolding(): boolean {
-    return this.#cursors.log.reconciliationHolds().length > 0;
+  /** Whether `release` may have something to do, even if the database has not changed since its last call. */
+  get isLookDue(): boolean {
+    const holds = this.#cursors.log.reconciliationHolds();
+    return holds.length > 0 && JSON.stringify(holds) !== this.#waiting;
   }
 
   /** To be called before the log notes a new incarnation. An ordinary restart has lost nothing, and holds nobody. */
@@ -76,7 +88,9 @@ export class StaleRights {
       if (await mayHaveLost(this.#cursors, topic)) lost.push(topic);
     // Another bridge may have been faster, and what it has written since looks like a loss.
     if (lost.length === 0 || (await this.#cursors.log.incarnation()) === incarnation) return;
-    await this.#hold(lost, [], [{}], 'Postgres has lost changes');
+    await this.#cursors.staleParents.noteLoss(lost);
+    const readByRules = lost.filter((it) => this.#topics.includes(it));
+    await this.#hold(readByRules, [], [{}], 'Postgres has lost changes');
   }
 
   /** To be called with each poll, before a step uses it. */
@@ -132,7 +146,7 @@ export class StaleRights {
       states
         .filter((it) => whereRechecksWait(it, this.#named.includes(it.topic)) === where)
         .map(({ topic }) => topic);
-    await this.#hold(waitingOn('all'), waitingOn('readers'), selections, 'a recheck');
+    await this.#hold(waitingOn('all'), waitingOn('readers'), selections, RECHECK);
   }
 
   /** Makes the next `release` look at once. */
@@ -145,37 +159,59 @@ export class StaleRights {
    * release that has begun a hold may have had a topic that nobody reconciles any more.
    */
   async release(name: string): Promise<void> {
-    const { sql, port, log, id, guard, rows } = this.#cursors;
+    const { port, log, id, rows } = this.#cursors;
+    this.#waiting = undefined;
     // A hold that is extended after this line has a higher position, and stays.
     const holds = log.reconciliationHolds();
     if (holds.length === 0 || port.clock.monotonicMs() - this.#lookedMs < LOOK_MS) return;
     this.#lookedMs = port.clock.monotonicMs();
-    const topics = this.#awaited.filter((topic) => holds.some((it) => it.topics.includes(topic)));
     const hasTurn = `exists (select from ${rows} as it where holder = ${literal(name)})`;
+    const { ended, areWaiting } = await this.#judge(holds, hasTurn);
+    if (areWaiting) this.#waiting = JSON.stringify(holds);
+    if (ended.length === 0 || (await log.id()) !== id || this.#cursors.hasLogRestarted) return;
+    await Promise.all(ended.map((it) => log.endReconciliationHold(it)));
+    for (const { topics, cause } of ended.filter((it) => !it.isForReaders))
+      port.logger.info(
+        cause === 'parents'
+          ? 'the parents of rows are reconciled: their rooms go on'
+          : 'the topics that rules may read are reconciled: pages go on',
+        { topics: topics.join() },
+      );
+  }
+
+  /** Whether this bridge would end a hold if it had the turn. */
+  async couldRelease(): Promise<boolean> {
+    const holds = this.#cursors.log.reconciliationHolds();
+    return holds.length > 0 && (await this.#judge(holds, 'true')).ended.length > 0;
+  }
+
+  /** No hold has ended unless the SQL expression `condition` is true. `areWaiting` says that each has a topic that is not reconciled. */
+  async #judge(
+    holds: readonly ReconciliationHold[],
+    condition: string,
+  ): Promise<{ ended: ReconciliationHold[]; areWaiting: boolean }> {
+    const { sql, guard, rows } = this.#cursors;
+    const topics = this.#awaited.filter((topic) => holds.some((it) => it.topics.includes(topic)));
     // The states come last, so that they have the requests for these options.
     const [[mayJudge, incarnation], definitions, states] = await sql.run<
       [[boolean, string], StoredDefinition[], TopicState[]]
     >(
       bookkeeping(
         // The first round of an incarnation is what asks for the reconciliations.
-        `select json_build_array(${IS_COLLECTED} and ${hasTurn}, odradek.incarnation())::text as answer`,
+        `select json_build_array(${IS_COLLECTED} and ${condition}, odradek.incarnation())::text as answer`,
         `select (${definitionsWhere('true')})::text as answer`,
         topicStates(rows, topics),
       ),
     );
     this.#cursors.checkIncarnation(incarnation);
-    if (!mayJudge) return;
     const unreconciled = states.filter((it) => !isReconciled(it)).map(({ topic }) => topic);
     // A restore may have taken an audience, which the guard has yet to put back.
     const isAwaited = (topic: string): boolean =>
       topics.includes(topic) && (unreconciled.includes(topic) || !guard.admits(topic, definitions));
-    const ended = holds.filter((it) => !it.topics.some(isAwaited));
-    if (ended.length === 0 || (await log.id()) !== id || this.#cursors.hasLogRestarted) return;
-    await Promise.all(ended.map((it) => log.endReconciliationHold(it)));
-    for (const hold of ended.filter((it) => !it.isForReaders))
-      port.logger.info('the topics that rules may read are reconciled: pages go on', {
-        topics: hold.topics.join(),
-      });
+    return {
+      ended: mayJudge ? holds.filter((it) => !it.topics.some(isAwaited)) : [],
+      areWaiting: holds.every((it) => it.topics.some((topic) => unreconciled.includes(topic))),
+    };
   }
 
   /** Pages wait for `topics` on all servers, and for one of `ofReaders` only where the app's code has read it. */
@@ -189,10 +225,15 @@ export class StaleRights {
       topics: [topic],
       isForReaders: true,
     }));
-    if (topics.length > 0) holds.push({ topics });
+    if (reason === RECHECK)
+      for (const topic of topics) holds.push({ topics: [topic], cause: 'recheck' });
+    else if (topics.length > 0) holds.push({ topics });
     if (holds.length === 0) return;
     const { port, log } = this.#cursors;
-    const isNew = topics.length > 0 && log.reconciliationHolds().every((it) => it.isForReaders);
+    const known = log.reconciliationHolds().filter((it) => !it.isForReaders);
+    const isNew = holds.some(
+      ({ isForReaders, cause }) => !isForReaders && known.every((it) => it.cause !== cause),
+    );
     await Promise.all(holds.map((it) => log.holdUntilReconciled(it, selections)));
     await Promise.all(selections.map((it) => port.recheck(it)));
     if (isNew)

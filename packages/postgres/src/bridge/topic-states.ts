@@ -11,8 +11,8 @@ export interface TopicState {
   readonly hasBegun: boolean;
   /** The last reason of the log's own requests, and of those for all logs. */
   readonly reasons: readonly string[];
-  /** Set while an audience is suspended, or the triggers have left out notes. The request comes when that has ended. */
-  readonly isInterrupted: boolean;
+  /** The names of the audiences that are suspended, or of all while the triggers leave out notes. The request comes when that has ended. */
+  readonly interrupted: readonly string[];
 }
 
 /** A query for the `TopicState`s of those `topics` that tables go or went to. `cursors` is a subquery for those of one log. */
@@ -22,8 +22,8 @@ export const topicStates = (cursors: string, topics: readonly string[]): string 
       'topic', topic, 'requests', topics.generation + requests - it.generation,
       'hasBegun', coalesce((progress ->> 'goal')::integer = topics.generation + requests, false),
       'reasons', array_remove(array[it.reason, topics.reason], null),
-      'isInterrupted', exists (
-        select from odradek.audiences where audiences.topic = topics.topic and (problem is not null or (
+      'interrupted', array(
+        select name from odradek.audiences where audiences.topic = topics.topic and (problem is not null or (
           select overflow is not null or pg_sequence_last_value('odradek.note_numbers') > note_limit from ${COLLECTOR_ROW} as collector
         ))
       )
@@ -31,8 +31,8 @@ export const topicStates = (cursors: string, topics: readonly string[]): string 
     from ${cursors} as it join odradek.topics using (topic) where topic = any(${texts(topics)})
   ))::text as answer`;
 
-export const isReconciled = ({ requests, isInterrupted }: TopicState): boolean =>
-  requests <= 0 && !isInterrupted;
+export const isReconciled = ({ requests, interrupted }: TopicState): boolean =>
+  requests <= 0 && interrupted.length === 0;
 
 /**
  * On which servers a recheck has to wait for the topic. For a repair, that is all. `isNamed` says that `rulesRead`
@@ -42,8 +42,8 @@ export function whereRechecksWait(
   state: TopicState,
   isNamed: boolean,
 ): 'nowhere' | 'readers' | 'all' {
-  const { requests, hasBegun, reasons, isInterrupted } = state;
-  if (isInterrupted) return 'all';
+  const { requests, hasBegun, reasons, interrupted } = state;
+  if (interrupted.length > 0) return 'all';
   if (requests <= 0) return 'nowhere';
   // Each request replaces the reason of the one before.
   if (requests === 1 && kindOf(reasons[0]!) === 'check') return 'nowhere';
@@ -51,6 +51,6 @@ export function whereRechecksWait(
 }
 
 /** A deploy alone drops no change of a row. If a dispute about its options does, the relay says so (relay.ts). */
-export const mayLackChanges = (state: TopicState): boolean =>
-  state.isInterrupted ||
-  (whereRechecksWait(state, false) !== 'nowhere' && state.reasons.map(kindOf).includes('repair'));
+export const awaitsRepair = (state: TopicState): boolean =>
+  whereRechecksWait({ ...state, interrupted: [] }, false) !== 'nowhere' &&
+  state.reasons.map(kindOf).includes('repair');

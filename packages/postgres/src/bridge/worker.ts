@@ -7,7 +7,7 @@ import { REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import { install, sourceOf } from '../schema/install.ts';
 import { upgradeTriggers } from '../upgrade/first-triggers.ts';
 import { ReservedConnection, bookkeeping, isLockTimeout } from './connection.ts';
-import { Cursors, isDue, type BridgeMemory, type Polled } from './cursors.ts';
+import { Cursors, isDue, type BridgeMemory, type Cursor, type Polled } from './cursors.ts';
 import { EarlyHold } from './early-hold.ts';
 import { OptionsGuard } from './options-guard.ts';
 import { ReadyTopics } from './ready-topics.ts';
@@ -22,6 +22,8 @@ const STALL_MS = 2000;
 const QUIET_MS = 10_000;
 /** A table that has been locked for this long holds up the others no more. */
 const LOCKED_MS_MAX = 3000;
+/** The names of the bridges of 0.3.0, which hold no rooms, do not begin with this. */
+const NAME_PREFIX = 'bridge-';
 
 export class Worker {
   readonly sql: ReservedConnection;
@@ -59,7 +61,7 @@ export class Worker {
     this.#memory = { rulesRead, guard };
     this.#app.addServer(port);
     this.earlyHold = new EarlyHold(port, this.#app.declarations, rulesRead);
-    this.#name = `${port.random.uint32()}-${port.random.uint32()}`;
+    this.#name = `${NAME_PREFIX}${port.random.uint32()}-${port.random.uint32()}`;
   }
 
   /** There is probably something to do. */
@@ -130,12 +132,15 @@ export class Worker {
       if (this.#hasTurn(polled)) return;
       onHealthy();
       // A bridge can die between its last reconciliation and the end of the hold.
-      const work = this.#workOf(polled) || (cursors.staleRights.isHolding ? 'hold' : '');
+      const work =
+        this.#workOf(polled) || ((await cursors.staleRights.couldRelease()) ? 'hold' : '');
       if (work !== last || work === '') [last, sinceMs] = [work, this.#nowMs()];
-      if (
-        this.#nowMs() - sinceMs >= STALL_MS ||
-        polled.cursors.some(({ holder }) => holder === null)
-      )
+      const needsHolder = ({ topic, holder }: Cursor): boolean =>
+        holder === null ||
+        (!holder.startsWith(NAME_PREFIX) &&
+          cursors.staleParents.isLacking(topic) &&
+          !cursors.guard.isDisputed(topic));
+      if (this.#nowMs() - sinceMs >= STALL_MS || polled.cursors.some(needsHolder))
         return this.takeTurn(cursors);
       await this.#changes.pause(STANDBY_POLL_MS);
     }
@@ -154,8 +159,8 @@ export class Worker {
       this.#ready!.retry();
       if (cursors.guard.hasNewDisputes) await cursors.guard.settle(cursors);
       const snapshot = isWatching ? undefined : await this.sql.snapshot();
-      const { isHolding } = cursors.staleRights;
-      if (isWatching || snapshot !== idle || cursors.hasLogRestarted || isHolding) {
+      const { isLookDue } = cursors.staleRights;
+      if (isWatching || snapshot !== idle || cursors.hasLogRestarted || isLookDue) {
         const polled = await cursors.poll(isWatching ? this.#pollMs : 0);
         if (!this.#hasTurn(polled)) return;
         // A topic can become ready with work to do, although the database has not changed.

@@ -198,6 +198,32 @@ it('announces a hold for readers that is too large for the control topic', async
   expect(pages.map((it) => it.state())).toEqual(['has 0', 'has 1']);
 });
 
+it.each([1, 500])('knows a hold of %i selections as soon as it has begun', async (length) => {
+  const { world, port } = await start(false);
+  const log = port.logOf('db');
+  const selections = Array.from({ length }, (_, at) => ({ room: String(at).padEnd(250, '.') }));
+  const awaited = { topics: ['members'], cause: 'parents' } as const;
+  const holding = log.holdUntilReconciled(awaited, selections);
+  expect(await world.result(holding.then(log.reconciliationHolds))).toMatchObject([awaited]);
+});
+
+it('ends the hold of each cause and topic on its own', async () => {
+  const { world, port, open, restartSecond } = await start(false);
+  const log = port.logOf('db');
+  for (const [awaited, selection] of [
+    [{ topics: ['news'], cause: 'parents' }, { user: 'ann' }],
+    [{ topics: ['members'], cause: 'parents' }, {}],
+    [{ topics: ['news'], cause: 'recheck' }, {}],
+    [{ topics: ['news'] }, {}],
+  ] as const)
+    await world.result(log.holdUntilReconciled(awaited, [selection]));
+  for (const hold of log.reconciliationHolds().slice(1))
+    await world.result(log.endReconciliationHold(hold));
+  await restartSecond();
+  const pages = [await open('ann'), await open('bob')];
+  expect(pages.map(({ page }) => page.all('joined').length)).toEqual([0, 1]);
+});
+
 it('ends the hold of a failed step when no server has a bridge any more', async () => {
   const { world, open, holding } = await start(false);
   await world.result(holding(() => Promise.reject(new Error('failed'))).catch(() => {}));

@@ -65,8 +65,8 @@ export interface SourceLog {
   endSilentHold(): Promise<void>;
   /**
    * Holds these users and rooms until `endReconciliationHold`, or until no server has a bridge. A `recheck` of each selection has to
-   * follow. If there is such a hold already, this adds to its topics and selections, and gives it a higher position. Each topic has a hold
-   * for readers of its own.
+   * follow. If there is such a hold already, this adds to its topics and selections, and gives it a higher position. Each topic has its own
+   * hold for readers, and one for each `cause`. It resolves when the servers have been told, and `reconciliationHolds` has the hold.
    */
   holdUntilReconciled(awaited: AwaitedTopics, selections: readonly RecheckOptions[]): Promise<void>;
   /** These holds, as far as this server knows. It begins one itself, for all topics, when it finds that its log was restored. */

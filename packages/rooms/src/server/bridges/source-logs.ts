@@ -252,7 +252,7 @@ function stateOf(
       ready.then(() => holds.during({ source, position, selections }, work)),
     endSilentHold: () => holds.endSilent(source),
     holdUntilReconciled: (awaited, selections) =>
-      ready.then(async () => void (await holds.untilReconciled(source, awaited, selections))),
+      ready.then(() => holds.untilReconciled(source, awaited, selections)),
     reconciliationHolds: () => holds.ofReconciliations(source),
     endReconciliationHold: (hold) => holds.endReconciliation(source, hold),
     incarnation: () => ready.then(async () => (await notesOf(logs)).get(source)?.incarnation),

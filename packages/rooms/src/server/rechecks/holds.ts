@@ -7,10 +7,11 @@
  *
  * A database can also have holds that last until some topics are reconciled, which may take several bridges. If nobody has said
  * that rules read such a topic, its hold is *for readers*: it counts only on the servers through which the app's code has read it.
+ * Whoever is in a hold waits for all its topics. So only the causes that select everybody share one, and any other has one for each topic.
  *
  * Running servers learn of a hold from the control topic. It is also a row of the state topic, for those that start meanwhile.
  */
-import { ClientClosed } from '@odradek/client';
+import { ClientClosed, OutcomeUnknown } from '@odradek/client';
 import type { Clock, TimerHandle } from '@odradek/ports';
 import { utf8Decode } from '@odradek/protocol/core';
 import type { ControlChannel } from '../log/control-channel.ts';
@@ -26,6 +27,7 @@ const ROOM = '\u0000holds';
 /** A hold is *silent* if no bridge has renewed it for this long. */
 const HOLD_SILENCE_MS_MAX = 60_000;
 const RENEWAL_MS = 15_000;
+const ANNOUNCEMENT_MS_MAX = 60_000;
 /** A hold for a reconciliation has this behind the name of its source. Its row outlives it, so that its positions keep increasing. */
 const OF_RECONCILIATION = '/reconciliation';
 /** If such a hold gets more, it selects everybody. */
@@ -39,6 +41,8 @@ export interface AwaitedTopics {
   readonly topics: readonly string[];
   /** Such a hold has a single topic, unless it is local. */
   readonly isForReaders?: boolean | undefined;
+  /** Such a hold has a single topic too, and counts on all servers. */
+  readonly cause?: 'recheck' | 'parents' | undefined;
 }
 
 export interface ReconciliationHold extends AwaitedTopics {
@@ -82,8 +86,10 @@ const positionIn = (stored: string): number => (JSON.parse(stored) as Hold).posi
 
 const databaseOf = (source: string): string => source.split('/')[0]!;
 
-const sourceFor = (database: string, { topics, isForReaders }: AwaitedTopics): string =>
-  `${database}${isForReaders ? `/${topics[0]}` : ''}${OF_RECONCILIATION}`;
+function sourceFor(database: string, { topics, isForReaders, cause }: AwaitedTopics): string {
+  if (cause !== undefined) return `${database}/${topics[0]}/${cause}${OF_RECONCILIATION}`;
+  return `${database}${isForReaders ? `/${topics[0]}` : ''}${OF_RECONCILIATION}`;
+}
 
 const isOfOneTopic = (source: string): boolean => source.split('/').length > 2;
 
@@ -106,6 +112,8 @@ export class Holds {
   readonly #local = new Set<Partial<AwaitedTopics>>();
   /** The topics that the app's code has read through this server. Nothing tells for certain whether that was for a rule. */
   readonly #read = new Set<string>();
+  /** Resolves when the last `reopen` has ended. */
+  #reopened: Promise<void> | undefined;
 
   /** It has to join the channel before the rechecks do, so that a hold is in force when the recheck beside it arrives. */
   constructor(parts: HoldsParts) {
@@ -119,7 +127,7 @@ export class Holds {
         this.#unsent.clear();
         this.#hasMoreUnsent = false;
         if (!hadMore && JSON.stringify(holds).length <= charactersMax) return { holds };
-        // There can be a hold for readers for each topic, so the receivers get these from the state topic.
+        // There can be several holds for each topic, so the receivers get these from the state topic.
         const named = holds.filter(({ source }) => !isOfOneTopic(source));
         return {
           holds: named.map((it) => (it.selections ? { ...it, selections: [{}] } : it)),
@@ -144,12 +152,15 @@ export class Holds {
     const { logs, topics, warnings, isFollowed } = this.#parts;
     const { partition } = logs().state;
     const { restoredMs, databases } = await lastRestoreOf(logs(), isFollowed, warnings);
-    for (const database of databases)
-      if (await this.untilReconciled(database, { topics }, [{}], restoredMs))
-        warnings.warn(
-          `the log was restored, so pages wait until a bridge has compared it with its database. ${DROPPED_BRIDGE}`,
-          { source: database },
-        );
+    for (const database of databases) {
+      const hold = await this.#extend(database, { topics }, [{}], restoredMs);
+      if (hold === undefined) continue;
+      this.#send(hold);
+      warnings.warn(
+        `the log was restored, so pages wait until a bridge has compared it with its database. ${DROPPED_BRIDGE}`,
+        { source: database },
+      );
+    }
     for (const { value } of await partition.whenSynced(() => readRows(partition, ROOM)))
       this.#receive(JSON.parse(utf8Decode(value!)) as Notice);
   }
@@ -157,7 +168,7 @@ export class Holds {
   /** As `open`, for a running server. It asks no read rule meanwhile. */
   reopen(): void {
     const end = this.locally({});
-    this.open()
+    this.#reopened = this.open()
       .catch((error: unknown) => this.#warnOfUnread(error))
       .then(() => end());
   }
@@ -231,18 +242,35 @@ export class Holds {
     if (hold?.isSilent) await this.#end(hold);
   }
 
-  /**
-   * As `SourceLog.holdUntilReconciled`. With `causeMs`, it does nothing if such a hold has begun since that time, which makes a
-   * restore hold pages only once. Resolves with whether it has done something.
-   */
+  /** As `SourceLog.holdUntilReconciled`. */
   async untilReconciled(
     database: string,
     awaited: AwaitedTopics,
     selections: readonly RecheckOptions[],
+  ): Promise<void> {
+    const { channel } = this.#parts;
+    this.#send((await this.#extend(database, awaited, selections))!);
+    if (channel === undefined) return;
+    const number = channel.send();
+    const isReadBack = (): boolean => channel.confirmed.number >= number;
+    if (!(await channel.changes.until(isReadBack, ANNOUNCEMENT_MS_MAX)))
+      throw new OutcomeUnknown('the cluster cannot be reached: the hold begins when it is back');
+    // The notice may not have fitted into the message.
+    await this.#reopened;
+  }
+
+  /**
+   * Resolves with the hold that it has stored. With `causeMs`, it stores none if such a hold has begun since that time, which
+   * makes a restore hold pages only once.
+   */
+  async #extend(
+    database: string,
+    awaited: AwaitedTopics,
+    selections: readonly RecheckOptions[],
     causeMs?: number,
-  ): Promise<boolean> {
+  ): Promise<Hold | undefined> {
     const { clock, logs } = this.#parts;
-    const { topics, isForReaders } = awaited;
+    const { topics, isForReaders, cause } = awaited;
     const source = sourceFor(database, awaited);
     let hold: Hold | undefined;
     await logs().changeState(ROOM, source, (text) => {
@@ -258,17 +286,17 @@ export class Holds {
         selections: withoutRepetitions([...(stored.selections ?? []), ...selections]),
         topics: [...new Set([...(stored.topics ?? []), ...topics])],
         ...(isForReaders && { isForReaders }),
+        ...(cause && { cause }),
       };
       return JSON.stringify(hold);
     });
-    if (hold !== undefined) this.#send(hold);
-    return hold !== undefined;
+    return hold;
   }
 
   /** As `SourceLog.reconciliationHolds`. */
   ofReconciliations(database: string): ReconciliationHold[] {
-    return [...this.#holds.values()].flatMap(({ source, position, topics, isForReaders }) =>
-      topics && databaseOf(source) === database ? { position, topics, isForReaders } : [],
+    return [...this.#holds.values()].flatMap(({ source, position, topics, isForReaders, cause }) =>
+      topics && databaseOf(source) === database ? { position, topics, isForReaders, cause } : [],
     );
   }
 
@@ -305,7 +333,7 @@ export class Holds {
     channel.send();
   }
 
-  #receive({ source, position, selections, topics, isForReaders }: Notice): void {
+  #receive({ source, position, selections, topics, isForReaders, cause }: Notice): void {
     const { clock, recheck } = this.#parts;
     const earlier = this.#holds.get(source);
     if (this.#changes.isClosed || (earlier !== undefined && earlier.position > position)) return;
@@ -313,7 +341,7 @@ export class Holds {
     if (selections === undefined) this.#holds.delete(source);
     else {
       const silence = clock.setTimeout(() => void this.#onSilence(source), HOLD_SILENCE_MS_MAX);
-      const hold = { source, position, selections, topics, isForReaders };
+      const hold = { source, position, selections, topics, isForReaders, cause };
       this.#holds.set(source, { ...hold, silence, isSilent: false });
       if (earlier?.position === position) return;
     }
