@@ -188,3 +188,16 @@ it('lets a confined call wait, and names the paused audience', async () => {
     refusalOfEscape(open as never, { whyExceeded: async () => undefined }),
   ).rejects.toThrow('an audience is paused (public.drafts: column "note" does not exist)');
 });
+
+it('lets a confined call wait if it has written a table whose trigger is disabled', async () => {
+  const sql = await pool.connect();
+  onTestFinished(() => sql.release(true));
+  const { rows } = await sql.query("select session_user as login, 'none' as role");
+  // No bridge can notice what has not committed.
+  await sql.query(`begin; alter table comments disable trigger user;
+    insert into comments values ('unnoted', 'kept')`);
+  const open = { name: 'run', sql, opened: rows[0] };
+  await expect(
+    refusalOfEscape(open as never, { whyExceeded: async () => undefined }),
+  ).rejects.toThrow('comments: its trigger is disabled or missing');
+});

@@ -15,7 +15,7 @@ import {
   type Noted,
 } from './changed-rows.ts';
 import type { OpenCall } from './created-parents.ts';
-import { awaitingAudience } from './paused-parents.ts';
+import { awaitingAudience, unnotedTableOf } from './paused-parents.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 /** A call with more new values is refused. */
@@ -57,13 +57,17 @@ async function findEscape(
     areFull: boolean | null;
     pause: string | null;
     blindSpot: string | null;
+    unnoted: string | null;
   }>(
     sql,
     `select ${ARE_NOTES_FULL} as "areFull", (select min(${PAUSE}) from odradek.audiences) as pause,
-       ${blindSpotOf('select * from odradek.audiences')} as "blindSpot"`,
+       ${blindSpotOf('select * from odradek.audiences')} as "blindSpot",
+       ${unnotedTableOf('select * from odradek.audiences')} as unnoted`,
   );
   if (notes!.blindSpot !== null) return `its changes cannot be traced in ${notes!.blindSpot}`;
   if (notes!.pause !== null) throw awaitingAudience(notes!.pause);
+  if (notes!.unnoted !== null)
+    throw awaitingAudience(`${notes!.unnoted}: its trigger is disabled or missing`);
   if (notes!.areFull) throw new Error('the triggers note no changes until a bridge has caught up');
 
   const values = await publishedValues(sql);
