@@ -308,3 +308,14 @@ it('keeps the shared hold of 6d19eafbf for a paused table of parents, and ends i
   await expect.poll(awaited).toEqual([]);
   expect(await shown()).toBe('open');
 });
+
+it.each([
+  `alter table orders disable trigger user; ${HIDE}; alter table orders enable trigger user`,
+  `alter table orders rename to former; create table orders (like former including all);
+   insert into orders values ('a', true, 'north')`,
+])('shows no child that arrives before the bridge has noticed: %s', async (migration) => {
+  const { pool, seen, shown, isStored } = await start();
+  await pool.query(`${migration}; ${SECRET}`);
+  await until(async () => (await isStored()) && (await shown()) === '');
+  expect(seen.join()).not.toContain('secret');
+});

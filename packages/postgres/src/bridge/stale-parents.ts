@@ -8,6 +8,9 @@
  */
 import { joinName, splitName, tableOfKey } from '@odradek/rooms/bridges';
 import type { BridgePort, OutsideChange, SourceLog } from '@odradek/rooms/bridges';
+import { audiencesOf } from '../mutations/changed-rows.ts';
+import { kindOf } from '../schema/reasons.ts';
+import { FINGERPRINT, differenceOf } from '../tables/fingerprint.ts';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
 import { awaitsRepair, topicStates, type TopicState } from './topic-states.ts';
 
@@ -35,6 +38,9 @@ interface Held {
   readonly position: number;
 }
 
+/** Of an audience: its topic, its stored fingerprint, and its present one. */
+type Fingerprints = readonly [topic: string, stored: string | null, present: string];
+
 const linkedTablesOf = ({ app }: BridgePort): string[] =>
   (app.links ?? []).flatMap(({ parent, child }) => [parent, child]);
 
@@ -42,6 +48,13 @@ const linkedTablesOf = ({ app }: BridgePort): string[] =>
 export const linkedTopicsOf = (port: BridgePort): string[] => [
   ...new Set(linkedTablesOf(port).map((name) => splitName(name)[0])),
 ];
+
+/** The topics for which tables/watch.ts will request a repair when it next looks, as after a trigger was disabled. */
+const unrepairedOf = (all: readonly Fingerprints[]): string[] =>
+  all.flatMap(([topic, stored, present]) => {
+    const reason = differenceOf(stored, present);
+    return reason !== undefined && kindOf(reason) === 'repair' ? topic : [];
+  });
 
 export class StaleParents {
   readonly #cursors: Cursors;
@@ -59,6 +72,22 @@ export class StaleParents {
   /** The statements whose answer is for `noteLacks`. An app without `childOf` needs none. */
   get looking(): string[] {
     return this.#topics.length > 0 ? [topicStates(this.#cursors.rows, this.#topics)] : [];
+  }
+
+  /** A statement whose answer is for `unrepairedOf`. It has to precede a look at the states, or a request could come between them. */
+  #fingerprinting(topics: readonly string[]): string {
+    const tables = [...this.#tables].filter((it) => topics.includes(splitName(it)[0]));
+    return `set local jit = off; select to_json(array(
+      select json_build_array(topic, fingerprint, ${FINGERPRINT}) from (${audiencesOf(tables)}) as audience
+    ))::text as answer`;
+  }
+
+  /** Those of the topics with a noted lack whose repair has not been requested yet. */
+  async unrepaired(): Promise<string[]> {
+    const topics = this.#topics.filter((it) => this.isLacking(it));
+    if (topics.length === 0) return [];
+    const reading = bookkeeping(this.#fingerprinting(topics));
+    return unrepairedOf((await this.#cursors.sql.run<[Fingerprints[]]>(reading))[0]);
   }
 
   /** Whether a lack has been noted, and the topic is not reconciled yet. */
@@ -88,10 +117,15 @@ export class StaleParents {
     );
     if (linked.length === 0) return;
     // The round that has brought these changes may also have suspended an audience.
-    const [states] = await this.#cursors.sql.run<[TopicState[]]>(bookkeeping(...this.looking));
+    const [fingerprints, states] = await this.#cursors.sql.run<[Fingerprints[], TopicState[]]>(
+      bookkeeping(this.#fingerprinting(linked.map(({ topic }) => topic)), ...this.looking),
+    );
+    const unrepaired = unrepairedOf(fingerprints);
     for (const state of states) {
-      const rooms = linked.filter(({ topic }) => topic === state.topic).map(({ room }) => room);
-      if (this.#mayLack(state) || this.isLacking(state.topic)) await this.#add(state.topic, rooms);
+      const { topic } = state;
+      const rooms = linked.filter((it) => it.topic === topic).map(({ room }) => room);
+      if (this.#mayLack(state) || this.isLacking(topic) || unrepaired.includes(topic))
+        await this.#add(topic, rooms);
     }
   }
 

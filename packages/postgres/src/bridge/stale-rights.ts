@@ -190,7 +190,8 @@ export class StaleRights {
     holds: readonly ReconciliationHold[],
     condition: string,
   ): Promise<{ ended: ReconciliationHold[]; areWaiting: boolean }> {
-    const { sql, guard, rows } = this.#cursors;
+    const { sql, guard, rows, staleParents } = this.#cursors;
+    const unreconciled = await staleParents.unrepaired();
     const topics = this.#awaited.filter((topic) => holds.some((it) => it.topics.includes(topic)));
     // The states come last, so that they have the requests for these options.
     const [[mayJudge, incarnation], definitions, states] = await sql.run<
@@ -204,7 +205,7 @@ export class StaleRights {
       ),
     );
     this.#cursors.checkIncarnation(incarnation);
-    const unreconciled = states.filter((it) => !isReconciled(it)).map(({ topic }) => topic);
+    for (const state of states) if (!isReconciled(state)) unreconciled.push(state.topic);
     // A restore may have taken an audience, which the guard has yet to put back.
     const isAwaited = (topic: string): boolean =>
       topics.includes(topic) && (unreconciled.includes(topic) || !guard.admits(topic, definitions));
