@@ -77,24 +77,27 @@ it('a lost call of 99fb8bde may show only the value that its proof is of', async
   expect(await judge('"secret"')).toContain('other values');
 });
 
-it('a hold of 708ccce1 keeps its user waiting until it ends', async () => {
-  const data = await storedData<Record<'server', StoredFiles>>('hold-708ccce1');
-  await using server = await temporaryFolder();
-  await unpack(data.server, server.path);
-  await using broker = await startBroker({ app: appOf({}), port: 0, dataDir: server.path });
-  await broker.room('team').publish('tasks', { key: 'a', value: 'first' });
-  const readers: string[] = [];
-  for (const id of ['ann', 'bob']) {
-    const rows = (await broker.connectAs({ id })).room('team').rows('tasks');
-    rows.subscribe(() => rows.get('a') && !readers.includes(id) && readers.push(id));
-  }
-  await expect.poll(() => readers).toEqual(['bob']);
-  const log = broker.bridgePort().logOf('db');
-  const [hold] = log.reconciliationHolds();
-  expect(hold!.topics).toEqual(['tasks']);
-  await log.endReconciliationHold(hold!);
-  await expect.poll(() => readers).toEqual(['bob', 'ann']);
-});
+it.each(['hold-708ccce1', 'parents-hold-217d9e27'])(
+  '%s keeps its user waiting until it ends',
+  async (name) => {
+    const data = await storedData<Record<'server', StoredFiles>>(name);
+    await using server = await temporaryFolder();
+    await unpack(data.server, server.path);
+    await using broker = await startBroker({ app: appOf({}), port: 0, dataDir: server.path });
+    await broker.room('team').publish('tasks', { key: 'a', value: 'first' });
+    const readers: string[] = [];
+    for (const id of ['ann', 'bob']) {
+      const rows = (await broker.connectAs({ id })).room('team').rows('tasks');
+      rows.subscribe(() => rows.get('a') && !readers.includes(id) && readers.push(id));
+    }
+    await expect.poll(() => readers).toEqual(['bob']);
+    const log = broker.bridgePort().logOf('db');
+    const [hold] = log.reconciliationHolds();
+    expect(hold!.topics).toEqual(['tasks']);
+    await log.endReconciliationHold(hold!);
+    await expect.poll(() => readers).toEqual(['bob', 'ann']);
+  },
+);
 
 it('a hold for readers of dad4550f counts once the server has read its topic', async () => {
   const data = await storedData<Record<'server', StoredFiles>>('readers-hold-dad4550f');
