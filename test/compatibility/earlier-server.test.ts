@@ -1,8 +1,4 @@
 /** A room server of release 0.3.0 runs beside one of this release, or takes its place. */
-import type { Cluster } from '@odradek/client';
-import { silentLogger } from '@odradek/ports';
-import type { startRoomServer } from '@odradek/rooms/server';
-import type { openStores } from '@odradek/rooms/store';
 import { defineApp, mutation, query, table, topic } from '@odradek/rooms/strict';
 import {
   ClientPage,
@@ -16,15 +12,7 @@ import { expect, it } from 'vitest';
 import { askForLogin } from '../../packages/rooms/src/client/session/ask-server.ts';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
 import { hideFields } from '../../packages/simulator/src/testing/client-page.ts';
-import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
-import { storedData, type StoredFiles } from './stored-data.ts';
-
-interface EarlierServer {
-  readonly Cluster: typeof Cluster;
-  readonly defineApp: typeof defineApp;
-  readonly openStores: typeof openStores;
-  readonly startRoomServer: typeof startRoomServer;
-}
+import { startEarlierServer } from './earlier-server.ts';
 
 const book = topic<number>('book', { keep: 'latest' });
 const comments = table<string>(book, 'comments', { events: true });
@@ -37,28 +25,7 @@ const appOf = (define: typeof defineApp) =>
     rooms: { firm: { read: () => true, mutations: [say] } },
   });
 
-/** It takes the machine and the store of the world's first server, which must not run. */
-async function startEarlier(world: RoomsWorld) {
-  const files = await storedData<StoredFiles>('rooms-server-2050c415');
-  const url = `data:text/javascript;base64,${files['server.mjs']}`;
-  const earlier = (await import(url)) as EarlierServer;
-  const { environment, network } = world;
-  const { machine, store } = world.servers[0]!;
-  const { process, cluster } = startClient(environment, machine, 'earlier server');
-  const logger = silentLogger;
-  const engine = store.mount(process);
-  const server = earlier.startRoomServer({
-    app: appOf(earlier.defineApp),
-    cluster: new earlier.Cluster(cluster.host, { bootstrap: environment.bootstrap }),
-    stores: earlier.openStores({ ...cluster.host, engine, logger, memoryBytes: 2 ** 20 }),
-    logger,
-  });
-  await world.result(server.ready);
-  network.listen(process, { host: machine, port: ROOMS_PORT }, (connection) =>
-    server.accept(resumable(connection), async () => ({ user: { id: 'ann' } })),
-  );
-  return server;
-}
+const startEarlier = async (world: RoomsWorld) => (await startEarlierServer(world, appOf)).server;
 
 it('tells a page whose token it has', async () => {
   const world = await startBoard(appOf(defineApp), { servers: 1 });

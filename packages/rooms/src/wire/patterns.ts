@@ -19,6 +19,19 @@ export function parentIn(
   return parent === undefined ? undefined : [parent, field.join('>')];
 }
 
+/**
+ * The form in which a browser stores the patterns of a welcome. A server of 0.3.0 tells no parents, and no views unless the app has
+ * mutations. So those of a later one get the empty pattern, which no app can have. It is part of the text because a tab of 0.3.0
+ * replaces that text, and would leave any other mark in place.
+ */
+export const storedPatternsOf = (
+  patterns: Patterns | undefined,
+  hasParents: boolean,
+): string | undefined => JSON.stringify(hasParents ? { ...patterns, '': [] } : patterns);
+
+/** Takes a result of `storedPatternsOf`. */
+export const tellsParents = (json = ''): boolean => /[{,]"":\[]}$/.test(json.slice(-7));
+
 let lastParsed: [json: string, patterns: [parts: string[], viewed: readonly string[]][]] = [
   '{}',
   [],

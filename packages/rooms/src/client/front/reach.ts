@@ -54,7 +54,7 @@ export function keysBehind(write: NewWrite, views: Views): Set<string> {
  * Adds the ancestors of the written rows to `keys`. Where the tab lacks a row of that chain, any row of the tables above it may be one.
  *
  * @param written - is empty for a call whose rows are unknown, so that they may be any
- * @param viewed - as in `RoomPattern`, or undefined if no server has told it yet
+ * @param viewed - as in `RoomPattern`, or undefined if no server has told the parents yet
  */
 export function reachOf(
   { topic }: NewWrite,

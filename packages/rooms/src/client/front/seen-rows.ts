@@ -5,7 +5,7 @@
 import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { STAMPED_MIN, type Content } from '../../records/room-record.ts';
-import { patternOf } from '../../wire/patterns.ts';
+import { patternOf, tellsParents } from '../../wire/patterns.ts';
 import { UNCHECKABLE, type Premise } from '../../wire/premises.ts';
 import { SEEN_ROWS_MAX, SEEN_WRITES_MAX } from '../../wire/seen.ts';
 import type { Seen, SeenRow, Unseen } from '../../wire/seen.ts';
@@ -37,9 +37,13 @@ type Context = Pick<RoomContext, 'mirror' | 'shownOffsets' | 'user' | 'patterns'
 const viewsOf = ({ mirror }: Context, lane: Lane): Views =>
   [...mirror.lanes.watchersOf(lane)] as unknown as Views;
 
-/** Undefined if the browser has had no welcome yet. */
+/** Undefined if no server has told the views yet. */
 const viewedIn = ({ patterns }: Context, { room }: Lane): readonly string[] | undefined =>
   patterns() === undefined ? undefined : patternOf(room, patterns())[1];
+
+/** Undefined if no server has told the parents yet. */
+const linksIn = (room: Context, lane: Lane): readonly string[] | undefined =>
+  tellsParents(room.patterns()) ? viewedIn(room, lane) : undefined;
 
 const hasView = (room: Context, lane: Lane): boolean | undefined =>
   viewedIn(room, lane)?.some((name) => splitName(name)[0] === lane.topic);
@@ -119,7 +123,7 @@ export function noteSeen(room: Context, lane: Lane, mayHaveView: boolean): SeenN
     for (const id of ids) if (id !== 0) keys.add(id);
     // The server's run of a call may reach further than its prediction.
     if (write.key === null) for (const key of keysBehind(write, views)) keys.add(key);
-    const found = reachOf(write, written, keys, views, viewedIn(room, lane));
+    const found = reachOf(write, written, keys, views, linksIn(room, lane));
     const reach = stage || write.key !== null ? found : { keys };
     const isProvisional = stage === 'unpredicted';
     const noted = originWithPremises(room, write, seen, sequence, reach, { kept, isProvisional });
@@ -141,7 +145,7 @@ export function originOfRepeated(room: Context, write: StoredWrite): WithPremise
     ownRowOf(write),
     keysBehind(write, views),
     views,
-    viewedIn(room, write),
+    linksIn(room, write),
   );
   const kept = keptPremises(write, mirror.attempts);
   return originWithPremises(room, write, resentOf(write), before, reach, { kept });

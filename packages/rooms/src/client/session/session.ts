@@ -2,6 +2,7 @@
 import type { Clock, Connection, Random } from '@odradek/ports';
 import { headOf } from '../../queries/virtual-topic.ts';
 import type { FromServer, PublicUser } from '../../wire/messages.ts';
+import { storedPatternsOf } from '../../wire/patterns.ts';
 import type { ConnectionStatus } from '../api.ts';
 import type { Failure } from '../errors.ts';
 import { Batcher, LINK_VERSION } from '../link.ts';
@@ -121,8 +122,9 @@ export class RoomSession {
       owner: () => this.#owner(),
       guesses: () => this.#rooms.guesses(),
       admit: async (welcome): Promise<void> => {
-        const { user, app, patterns } = welcome;
-        await this.#admit(user, JSON.stringify(patterns ?? {}));
+        const { user, app, patterns, laterVersions } = welcome;
+        // Only a server of an earlier release sends no `laterVersions`.
+        await this.#admit(user, storedPatternsOf(patterns, !!laterVersions));
         await admitApp(context, this.#rooms, this.#storage, app, options.address);
         this.#lastWelcome = welcome;
       },
@@ -306,7 +308,7 @@ export class RoomSession {
     return this.#user?.id ?? this.#options.user;
   }
 
-  async #admit(user: PublicUser, patterns: string): Promise<void> {
+  async #admit(user: PublicUser, patterns: string | undefined): Promise<void> {
     await this.#options.onUser?.(user, true);
     const isKnown = user.id === this.#user?.id && user.name === this.#user.name;
     if (isKnown && patterns === this.#patterns) return;

@@ -38,7 +38,7 @@ export interface Head {
   readonly epoch: number;
   /** Whom the server has welcomed. The outbox is never sent as anybody else. */
   readonly user?: PublicUser;
-  /** Those of the last `welcome`, as JSON. Undefined before the first, and in earlier releases if it had none. */
+  /** Those of the last `welcome`, from `storedPatternsOf`. Undefined before the first, and if a server of 0.3.0 has sent none. */
   readonly patterns?: string | undefined;
   /**
    * The fronts that have stored writes last, each with the number of its latest one (`Unstored`). `missing` has the
