@@ -225,7 +225,7 @@ it.each([
 );
 
 it.each(
-  ['premises-1cbdff67', 'unseen-premises-384ebfdb'].flatMap((name) => [
+  ['premises-1cbdff67', 'unseen-premises-384ebfdb', 'unseen-premises-d8f253e5'].flatMap((name) => [
     [name, 'stored', [], 6] as const,
     [name, 'refused', ['NotAllowed', 'Superseded'], 5] as const,
   ]),
