@@ -57,12 +57,8 @@ export class Attempts {
     return undefined;
   }
 
-  /** Whether the lane has a refused write from that sequence number on, which was first made before this write. */
-  hasRefused(from: number, write: StoredWrite): boolean {
-    const refused = this.#refused.get(laneKeyOf(write));
-    let it: StoredWrite | undefined = write;
-    while ((it = refused?.scan({ before: attemptsAt(it)[0], isReversed: true }, 1)[0]))
-      if (it.sequence >= from) return true;
-    return false;
+  /** Whether the lane has a refused write that was first made before this one. */
+  hasRefusedBefore(write: StoredWrite): boolean {
+    return !!this.#refused.get(laneKeyOf(write))?.scan({ before: attemptsAt(write)[0] }, 1)[0];
   }
 }

@@ -50,8 +50,7 @@ export interface Reach {
 type Row = Map<string, Field>;
 
 export interface Premises {
-  /** Undefined if they are too many to list. */
-  readonly pending: RowPremise[] | undefined;
+  readonly pending: RowPremise[];
   readonly withdrawn: Withdrawn[];
 }
 
@@ -134,8 +133,13 @@ export class PendingChanges {
     this.#withdrawn = withdrawn;
   }
 
-  /** Only the writes in front of the sequence number `before` count. */
-  premisesOf(write: NewWrite, before: number, reach: Reach, state: LaneState): Premises {
+  /** Only the writes in front of the sequence number `before` count. Undefined if they are too many to list. */
+  premisesOf(
+    write: NewWrite,
+    before: number,
+    reach: Reach,
+    state: LaneState,
+  ): Premises | undefined {
     const pending = new Map<string, [...RowPremise]>();
     const withdrawn = new Map<string, [...RowPremise]>();
     let ownNames: string[] | undefined;
@@ -143,10 +147,7 @@ export class PendingChanges {
       key === write.key &&
       (!write.removed || (ownNames ??= [AUTHOR_FIELD, ...namesInUpdate(write)]).includes(name!));
     const rows = this.#rowsIn(reach, state);
-    if (rows === undefined) {
-      const earliest = this.#withdrawn.scan({ before }, WITHDRAWN_MAX);
-      return { pending: undefined, withdrawn: earliest.map(({ sequence }) => [sequence]) };
-    }
+    if (rows === undefined) return undefined;
     for (const row of rows)
       for (const field of row.values()) {
         if (overwrites(field)) continue;

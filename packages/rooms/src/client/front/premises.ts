@@ -79,9 +79,11 @@ export interface WithPremises extends Pick<NewWrite, 'counted'> {
   readonly origin: string;
 }
 
-interface Options {
+export interface PremiseOptions {
   /** Further premises, such as those of an earlier attempt (resent-premises.ts). */
   readonly kept?: readonly Premise[];
+  /** The write depends on all pending writes of its lane, also on calls that this tab has not predicted. */
+  readonly needsRange?: boolean;
   /** The origin will probably be replaced. So no later write can begin its range there, and finding one for each write would be quadratic. */
   readonly isProvisional?: boolean;
 }
@@ -93,7 +95,7 @@ export function originWithPremises(
   seen: Seen | Unseen,
   before: number,
   reach: Reach,
-  { kept = [], isProvisional }: Options,
+  { kept = [], needsRange, isProvisional }: PremiseOptions,
 ): WithPremises {
   const state: LaneState = {
     writes: mirror.lanes.snapshot(write),
@@ -106,22 +108,27 @@ export function originWithPremises(
   changes.catchUp(state);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
     JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
-  const { pending, withdrawn } = changes.premisesOf(write, before, reach, state);
-  if (pending?.length === 0 && withdrawn.length + kept.length === 0)
-    return { origin: JSON.stringify(seen) };
-  const exact = pending && originOf(pending, withdrawn);
-  if (exact && exact.length <= LENGTH_MAX) return { origin: exact };
-  const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
-  const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
-  for (const count of pending && !isProvisional ? LATEST_COUNTS : [])
-    for (const cancelled of [withdrawn, earliest]) {
-      const origin = originOf(latestOf(pending!, count), cancelled);
-      if (origin.length <= LENGTH_MAX) return { origin };
-    }
+  const listed = needsRange ? undefined : changes.premisesOf(write, before, reach, state);
+  if (listed) {
+    const { pending, withdrawn } = listed;
+    if (pending.length + withdrawn.length + kept.length === 0)
+      return { origin: JSON.stringify(seen) };
+    const exact = originOf(pending, withdrawn);
+    if (exact.length <= LENGTH_MAX) return { origin: exact };
+    const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
+    const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
+    for (const count of isProvisional ? [] : LATEST_COUNTS)
+      for (const cancelled of [withdrawn, earliest]) {
+        const origin = originOf(latestOf(pending, count), cancelled);
+        if (origin.length <= LENGTH_MAX) return { origin };
+      }
+  }
+  // A range does not count cancelled writes. One of any row that is stored after all could stand in for a premise.
+  const cancelled = state.withdrawn.scan({ before }, WITHDRAWN_MAX).map((it) => [it.sequence]);
   const found = isProvisional
     ? changes.rangeBefore(before)
     : rangeIn(state, mirror.unstored, before);
-  const origin = originOf(found ? [found.range] : [], earliest);
+  const origin = originOf(found ? [found.range] : [], cancelled);
   if (kept.length > 0 && origin.length > LENGTH_MAX)
     return { origin: JSON.stringify([...seen, null, [UNCHECKABLE], []]) };
   return { origin, counted: found && [state.heard, found.heardCount, !!found.isChained] };

@@ -148,5 +148,5 @@ export function originOfRepeated(room: Context, write: StoredWrite): WithPremise
     linksIn(room, write),
   );
   const kept = keptPremises(write, mirror.attempts);
-  return originWithPremises(room, write, resentOf(write), before, reach, { kept });
+  return originWithPremises(room, write, resentOf(write), before, reach, kept);
 }
