@@ -1,6 +1,6 @@
 /** Tests that no other write stands in for a premise that has failed, and that no premise is dropped on the way to the server. */
 import { defineApp } from '@odradek/rooms/app';
-import type { RefusedWrite, Room } from '@odradek/rooms/client';
+import type { FrontOptions, RefusedWrite, Room, Unstored } from '@odradek/rooms/client';
 import { mutation, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
@@ -139,4 +139,119 @@ describe('a write with a range that is resent', () => {
     await comeBack();
     expect(await shownToCat()).not.toContain(SECRET);
   });
+});
+
+/** A second tab whose transactions wait for `next`. */
+async function startSlowTab(given: Partial<FrontOptions> = {}) {
+  const it = await start();
+  const { world, run, page, front } = it;
+  const notes = new Set<Unstored>();
+  const waiting: ((error?: Error) => void)[] = [];
+  const slow = page.front({
+    keepUnstored: (note) => (notes.add(note), () => notes.delete(note)),
+    storage: {
+      async transact(mode, work) {
+        const error = mode !== 'read' && (await new Promise((goOn) => waiting.push(goOn)));
+        if (error) throw error as Error;
+        return page.storage.transact(mode, work);
+      },
+    },
+    ...given,
+  });
+  const slowRoom = slow.room(ROOM);
+  watched(slowRoom.rows(tasks));
+  await world.wait(5000);
+  return {
+    ...{ ...it, slowRoom, notes },
+    /** Lets the next transaction run, or fail. */
+    async next(error?: Error): Promise<void> {
+      await world.until(() => waiting.length > 0);
+      waiting.shift()!(error);
+      await world.wait(1);
+    },
+    /** Starts a batch of its own. */
+    async write(writing: Promise<unknown>): Promise<void> {
+      writing.catch(() => {});
+      await world.wait(100);
+    },
+    adopt(left = [...notes]): Promise<void> {
+      const writes = left.flatMap((note) => note.writes).sort(([one], [other]) => one - other);
+      return run(front.outbox.adopt({ ...left[0]!, writes }));
+    },
+  };
+}
+
+describe.each<[string, boolean, (room: Room) => Promise<unknown>]>([
+  ['names it', false, (room) => room.update(tasks, 'a', { title: SECRET })],
+  ['has a range', true, (room) => room.mutate(anywhere, SECRET)],
+])('behind a write that hides its row, an adopted write that %s', (_, isFilled, secret) => {
+  const diskError = new Error('the disk has failed');
+
+  async function startBehind(hiding: Row, given?: Partial<FrontOptions>) {
+    const it = await startSlowTab(given);
+    it.page.setOffline(true);
+    if (isFilled) await it.run(fill(it.room));
+    await it.world.wait(100);
+    await it.write(it.slowRoom.update(tasks, 'a', { isPrivate: true, ...hiding }));
+    return {
+      ...it,
+      /** Another tab stores a write first, which takes the number of a failed one. */
+      async end(left?: Unstored[]): Promise<string[]> {
+        await it.run(it.room.publish(tasks, { key: 'stranger', value: {} }));
+        await it.adopt(left);
+        return it.comeBack();
+      },
+    };
+  }
+
+  it('is refused if the storage has failed for the first', async () => {
+    const { slowRoom, write, next, end } = await startBehind({});
+    await write(secret(slowRoom));
+    await next(diskError);
+    expect(await end()).toEqual(['Superseded']);
+  });
+
+  it('is refused if the first has not fitted', async () => {
+    const text = 'x'.repeat(50_000);
+    const { slowRoom, write, next, end } = await startBehind({ text }, { maxPendingBytes: 50_000 });
+    await write(secret(slowRoom));
+    await next();
+    expect(await end()).toEqual(['Superseded']);
+  });
+
+  it('is refused if its tab has stored a write between the two', async () => {
+    const { slowRoom, write, next, end } = await startBehind({});
+    // A batch has up to 500 writes.
+    const between = Array.from({ length: 500 }, () =>
+      slowRoom.publish(tasks, { key: 'between', value: {} }),
+    );
+    await write(Promise.all([...between, secret(slowRoom)]));
+    await next(diskError);
+    await next();
+    expect(await end()).toEqual(['Superseded']);
+  });
+
+  it('is stored if the end of the page has aborted the first, whose note stays', async () => {
+    const { slowRoom, notes, write, next, end } = await startBehind({});
+    const [first] = notes;
+    await write(secret(slowRoom));
+    await next(diskError);
+    expect(await end([first!, ...notes])).toEqual([]);
+  });
+});
+
+it('refuses a write behind a refused one that another tab has stored for its suspended tab', async () => {
+  const { run, page, room, slowRoom, write, next, adopt, comeBack } = await startSlowTab();
+  page.setOffline(true);
+  await write(slowRoom.update(tasks, 'a', BAD_HIDING));
+  page.freezeFront(1);
+  page.crash();
+  await page.lead();
+  await run(room.publish(tasks, { key: 'stranger', value: {} }));
+  await adopt();
+  const secret = slowRoom.update(tasks, 'a', { title: SECRET });
+  await next();
+  await next();
+  await run(secret);
+  expect(await comeBack()).toEqual(['NotAllowed', 'Superseded']);
 });

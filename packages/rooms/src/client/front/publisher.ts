@@ -16,7 +16,13 @@ import { putWrite, readPending, readWrite } from '../storage/held-writes.ts';
 import type { RoomStorage, StorageTransaction } from '../storage/storage.ts';
 import type { Unsent } from '../unsent.ts';
 import { append, appendLeft, isStored, withStored, type Appended } from './append.ts';
-import { LeftNotes, type KeepUnstored, type NotedWrite, type Release } from './left-notes.ts';
+import {
+  LeftNotes,
+  completedLeft,
+  type KeepUnstored,
+  type NotedWrite,
+  type Release,
+} from './left-notes.ts';
 import { idOf, type Changed } from './messages.ts';
 import { findNamed, withFinalNumbers, type NamedWrites } from './named-writes.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
@@ -24,7 +30,7 @@ import { predicted, stageOf } from './prediction-waits.ts';
 import { withFailedRange, type KnownLanes } from './ranges.ts';
 import type { NoteStage, SeenNote } from './seen-rows.ts';
 import { countUnsent, readKeptLanes, storageFailed } from './stored-counts.ts';
-import type { UnstoredWrite } from './unstored-writes.ts';
+import { hasNoNumber, type UnstoredWrite } from './unstored-writes.ts';
 import type { Wants } from './wants.ts';
 
 export interface PublisherOptions {
@@ -182,16 +188,14 @@ export class Publisher {
       await Promise.all(cancelled.map((name) => this.#markCancelled(name)));
       await this.#transact(async (transaction, head) => {
         const doubted = address && this.#isAddressDoubted ? { address } : undefined;
-        const left = writes.filter(([number]) => !isStored(head, front, number));
-        const sequences = new Map(left.map(([number], at) => [number, head.sequence + 1 + at]));
-        const rest = left.map(([, it]) => {
-          const write = { ...it, madeAt: it.madeAt ?? doubted };
-          const named = it.named && new Map(it.named);
-          return named ? withFinalNumbers(write, (each) => sequences.get(named.get(each)!)) : write;
-        });
+        const areDrafts = front.endsWith(DRAFTS);
+        const rest = completedLeft(head, front, writes, areDrafts).map((it) => ({
+          ...it,
+          madeAt: it.madeAt ?? doubted,
+        }));
         const numbers = writes.map(([number]) => number);
         // Notes without an address are those of an earlier release, which adopts them itself before it writes.
-        const needsOrder = address !== undefined && !front.endsWith(DRAFTS);
+        const needsOrder = address !== undefined && !areDrafts;
         await appendLeft(transaction, withStored(head, front, numbers, checking), rest, needsOrder);
       });
       this.#wants.send({ type: 'stored' });
@@ -367,6 +371,7 @@ export class Publisher {
     const own = batch.filter(({ number }) => !id || !isStored(head, id, number));
     const numbers = batch.map(({ number }) => number);
     const places = new Map<UnstoredWrite, number>(own.map((it, at) => [it, at]));
+    for (const queued of batch) if (!places.has(queued)) queued.assigned = 0;
     const appended = await append(
       transaction,
       id ? withStored(head, id, numbers) : head,
@@ -382,17 +387,26 @@ export class Publisher {
           if (named === undefined) return write;
           return withFinalNumbers(write, (sequence) => {
             const it = named.get(sequence);
-            if (it?.hasFailed) return NOT_STORED;
+            if (it && hasNoNumber(it)) return NOT_STORED;
             return it && (earlier[places.get(it)!] ?? (it.assigned || it.sequence));
           });
         },
       },
     );
-    for (const queued of batch) queued.assigned = 0;
     for (const [at, queued] of own.entries()) queued.assigned = appended.writes[at]?.sequence ?? 0;
     this.#mirror.unstored.renumber();
-    this.#notes.keepRenumbered(batch);
+    this.#notes.keepRenumbered(batch, this.#behindFailure(batch));
     return { ...appended, own: new Set(own) };
+  }
+
+  /** The writes behind a batch that may rest on one which has failed before, or has not got a sequence number in it. */
+  #behindFailure(batch: readonly Queued[]): Queued[] {
+    const hasGap = batch.some(hasNoNumber);
+    const isBehind = (it: Queued): boolean => hasGap || it.lostCount < this.#lostCount;
+    if (!this.#id || !batch.some(isBehind)) return [];
+    return (this.#mirror.unstored.all.scan({ after: batch.at(-1)!.number }) as Queued[]).filter(
+      isBehind,
+    );
   }
 
   /** The server may have accepted these, and the outbox forgotten them, before a range that has them is stored. */

@@ -86,5 +86,5 @@ export class RangeCounter {
 export function withFailedRange(write: NewWrite): NewWrite {
   const seen = JSON.parse(write.origin as string) as Seen;
   (seen[6]!.at(-1) as [...RangePremise])[1] = UNCHECKABLE[1];
-  return { ...write, origin: JSON.stringify(seen) };
+  return { ...write, origin: JSON.stringify(seen), counted: undefined };
 }

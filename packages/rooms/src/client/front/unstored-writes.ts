@@ -23,6 +23,9 @@ export interface UnstoredWrite {
   hasFailed?: true;
 }
 
+/** Whether it has failed, or another tab has stored it under a number that this one does not know. Another write may have its `sequence`. */
+export const hasNoNumber = (it: UnstoredWrite): boolean => it.hasFailed || it.assigned === 0;
+
 export class UnstoredWrites {
   /** By number. */
   readonly all = new OrderedMap<number, UnstoredWrite>();
