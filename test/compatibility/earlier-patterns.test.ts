@@ -17,7 +17,7 @@ describe.each([
   ['this release', true],
   ['this release', false],
 ])('after a session of %s has met such a server (mutations: %s)', (release, hasMutations) => {
-  const appOf = (define: typeof defineApp, notesView: ReturnType<typeof childOf> | (() => true)) =>
+  const appOf = (define: typeof defineApp, hasParent: boolean) =>
     define({
       topics: { tasks, notes },
       authenticate: (_, { token }) => ({ id: token! }),
@@ -28,7 +28,7 @@ describe.each([
           mutations: hasMutations ? [idle] : [],
           view: {
             tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
-            notes: notesView,
+            notes: hasParent ? childOf(tasks, 'of') : () => true,
           },
         },
       },
@@ -38,7 +38,7 @@ describe.each([
     ['a', ['NotAllowed', 'Superseded']],
     ['b', ['NotAllowed']],
   ])('a change of a child of a is judged by a failure to hide %s', async (hidden, expected) => {
-    const world = await startBoard(appOf(defineApp, childOf(tasks, 'of')), { servers: 1 });
+    const world = await startBoard(appOf(defineApp, true), { servers: 1 });
     const node = world.servers[0]!;
     const onServer = node.server!.room('firm');
     for (const key of ['a', 'b']) await world.result(onServer.publish(tasks, { key, value: {} }));
@@ -51,7 +51,7 @@ describe.each([
 
     await world.result(node.stop());
     // The welcome of 0.3.0 is the same for any view.
-    const earlier = await startEarlierServer(world, (define) => appOf(define, () => true));
+    const earlier = await startEarlierServer(world, (define) => appOf(define, false));
     const { client } = page;
     if (release === '0.3.0') {
       const files = await storedData<StoredFiles>('rooms-client-2050c415');

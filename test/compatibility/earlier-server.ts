@@ -7,6 +7,7 @@ import type { App, defineApp } from '@odradek/rooms/strict';
 import { startClient, type RoomsWorld } from '@odradek/simulator/testing/rooms';
 import { ROOMS_PORT } from '../../packages/simulator/src/rooms/server-node.ts';
 import { resumable } from '../../packages/simulator/src/testing/resumable.ts';
+import type { Process } from '../../packages/simulator/src/time/process.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
 
 interface EarlierServer {
@@ -20,7 +21,7 @@ interface EarlierServer {
 export async function startEarlierServer(
   world: RoomsWorld,
   appOf: (define: typeof defineApp) => App,
-) {
+): Promise<{ server: ReturnType<typeof startRoomServer>; process: Process }> {
   const files = await storedData<StoredFiles>('rooms-server-2050c415');
   const url = `data:text/javascript;base64,${files['server.mjs']}`;
   const earlier = (await import(url)) as EarlierServer;
