@@ -1,14 +1,16 @@
 /** Decides what each view hears of a copy. It withholds the records from a view that shows better ones, or must not show these. */
 import { versionOf } from '@odradek/client/versions';
+import { KeptFields } from '../../records/kept-fields.ts';
 import type { Failure } from '../errors.ts';
 import type { CopyChange, CopyUpdate, Seed } from '../link.ts';
 import type { CopiedRecord } from '../storage/format.ts';
 import { isUndone, type Reached } from '../undone.ts';
-import { KeptFields } from './kept-fields.ts';
 import type { Interest, RoomState } from './part.ts';
 import { reachedBy } from './seeds.ts';
 import type { ServerLink } from './server-link.ts';
 import type { StoredCopy } from './stored-copy.ts';
+
+const KEPT_KEYS_MAX = 100_000;
 
 /** What a copy has for one view. */
 export interface ViewState {
@@ -158,8 +160,12 @@ export class CopyViews<K extends 'events' | 'rows'> {
   #mayKeepCut(interest: Interest<K>, records: readonly CopiedRecord[]): boolean {
     const { kind, heedsErasures, seenOffset } = interest.want;
     if (heedsErasures || kind !== 'rows') return false;
-    const kept = this.#keptFields.get(interest) ?? new KeptFields(seenOffset >= 0);
-    this.#keptFields.set(interest, kept);
+    let kept = this.#keptFields.get(interest);
+    if (!kept) {
+      kept = new KeptFields({ keysMax: KEPT_KEYS_MAX });
+      kept.hasOthers = seenOffset >= 0;
+      this.#keptFields.set(interest, kept);
+    }
     return !kept.admits(records);
   }
 

@@ -21,7 +21,7 @@ import { ChangePrice } from './change-price.ts';
 import type { AncestorNews, ChildQuery } from './child-queries.ts';
 import { NO_ANSWER, actorViewOf, createAnswer, viewFor } from './create-answer.ts';
 import type { HiddenNotice } from './hidden-notice.ts';
-import { KeptFields, type KeepingQuery } from './kept-fields.ts';
+import { KeepingQueries, type KeepingQuery } from './keeping-queries.ts';
 import { positionOf } from './made-records.ts';
 import { askAgainSoon, mayKeepErasedRows, mayLackNewerRow } from './newer-rows.ts';
 import { PageCopy, type CopyOwner } from './page-copy.ts';
@@ -100,8 +100,8 @@ export class LiveQuery
     this.#changePrice = selection && ChangePrice.of(parts, selection);
     this.#holdings.charge(query.bytes);
     if (isViewed && this.#mayKeepErasedRows)
-      sender.keptFields = KeptFields.of(parts, selection!.table);
-    sender.keptFields?.add(this, this.#copy.exists);
+      sender.keeping = KeepingQueries.of(parts, selection!.table);
+    sender.keeping?.add(this, this.#copy.exists);
     if (start.offer) sender.takeOffer(start.offer);
     const resume = (store: RoomStore): void => {
       this.#join(store, { saved });
@@ -161,7 +161,7 @@ export class LiveQuery
     this.#setAnswer(NO_ANSWER);
     this.#holdings.release();
     this.#sender.dropOffer();
-    this.#sender.keptFields?.queries.delete(this);
+    this.#sender.keeping?.queries.delete(this);
     super.end();
   }
 

@@ -13,7 +13,7 @@ import type { QueryWishes, SavedAnswer } from '../saved-request.ts';
 import type { Answer, Beginning, Outlet, PastState } from './answer.ts';
 import { digestOfAnswer } from './create-answer.ts';
 import { mayLackTombstones } from './expired-tombstones.ts';
-import type { KeptFields } from './kept-fields.ts';
+import type { KeepingQueries } from './keeping-queries.ts';
 import { LoopHistory } from './loop-history.ts';
 import { blankRecord, positionOf, summaryRecord } from './made-records.ts';
 import { OfferedRows } from './offered-rows.ts';
@@ -61,7 +61,7 @@ export class QuerySender implements Outlet {
   /** Set for a whole table in a page that does not know views. */
   readonly timeShift: TimeShift | undefined;
   /** Set for a page of 0.3.0 or earlier under a view. */
-  keptFields: KeptFields | undefined;
+  keeping: KeepingQueries | undefined;
   /** As in the page's `follow`. */
   awayMs: number | undefined;
   /** What the next moment has to end. */
@@ -280,8 +280,7 @@ export class QuerySender implements Outlet {
   }
 
   send(records: readonly LogRecord[], mayBeReplaced = false): void {
-    if (records.length === 0 || this.keptFields?.admits(records, this.#hasToldLive) === false)
-      return;
+    if (records.length === 0 || this.keeping?.admits(records, this.#hasToldLive) === false) return;
     const { output } = this.#membership.page;
     this.news = 'rows';
     if (records[0]!.key !== SUMMARY_KEY) this.rowsSent += records.length;
