@@ -1,10 +1,12 @@
-/** An app whose private tasks, and their notes, the outsider must not see. No write makes a task public again. */
+/** An app whose private tasks, and their notes, the outsider must not see. No write makes one of `KEYS` public again. */
 import { childOf, defineApp, mutation, table, topic } from '@odradek/rooms/strict';
 import { z } from 'zod';
 
 export const ROOM = 'team/1';
 export const OUTSIDER = 'cat';
 export const KEYS = ['a', 'b', 'c', 'd'];
+/** The server refuses a task with this field. */
+export const REFUSED = 'isRefused';
 
 /** Each write leaves a field or a note of its own, whose name is its `text`. */
 export type Task = Readonly<Record<string, boolean>>;
@@ -28,7 +30,7 @@ export const app = defineApp({
   rooms: {
     'team/:id': {
       read: () => true,
-      write: { tasks: () => true, notes: () => true },
+      write: { tasks: (_, { value }) => !value?.[REFUSED], notes: () => true },
       mutations: [label, annotate],
       view: {
         tasks: ({ id }, { value }) => id !== OUTSIDER || !value['isPrivate'],

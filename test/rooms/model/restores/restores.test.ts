@@ -7,6 +7,7 @@ import { RESTORE_BUGS, loadWithKnownBugs } from '../../../../scripts/known-bugs.
 import { storedData, type StoredFiles } from '../../../compatibility/stored-data.ts';
 import { campaign } from '../../../support/campaign.ts';
 import type { EarlierClient } from '../releases/device.ts';
+import { RETRY_ENTRIES } from './retries.ts';
 import type * as run from './run.ts';
 
 const { seeds, rounds, report } = campaign('restore-model', 1);
@@ -46,6 +47,16 @@ describe('writes keep their promises across restores', () => {
   it.each([...next, ...failed])('if the state topic stays, with seed %i', (seed) =>
     model.runSeed({ seed, earlier, isTopicAlone: true }),
   );
+  it.each([...next, ...failed])('if users resend and cancel too late, with seed %i', (seed) =>
+    model.runSeed({ seed, earlier, counts, hasRetries: true }),
+  );
+
+  it('until users have resent and cancelled in each way', async () => {
+    const missing = (): string[] => RETRY_ENTRIES.filter((name) => !counts[name]);
+    for (let seed = 1; seed <= SEEDS_MAX && missing().length > 0; seed++)
+      await model.runSeed({ seed, earlier, counts, hasRetries: true });
+    expect(missing()).toEqual([]);
+  });
 
   it('until each operation has run, and each kind of page has had secrets stored and refused', async () => {
     const missing = (): string[] => model.ENTRIES.filter((name) => !counts[name]);

@@ -3,13 +3,12 @@
  *
  * - The outsider never sees what a user has written on a task that the user's page showed as private.
  * - Nothing is refused unless a restore has come since the page last had the present rows, or its user has cancelled an earlier
- *   write that hides the same task.
- * - In the end each write is stored, refused or cancelled.
+ *   write that hides the same task, or the write rests on one that is refused or cancelled too late (retries.ts).
+ * - In the end each write is stored, refused or cancelled, and no cancelled one is stored.
  *
  * It needs no test runner, so it can be bundled with planted bugs.
  */
 import { Admin } from '@odradek/client';
-import type { Room, RoomWrite } from '@odradek/rooms/client';
 import {
   SeededRandom,
   backUp,
@@ -20,6 +19,8 @@ import {
 } from '@odradek/simulator/testing/rooms';
 import type { EarlierClient } from '../releases/device.ts';
 import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.ts';
+import type { Made, Writing } from './made.ts';
+import { Retries } from './retries.ts';
 import { User, type Reading } from './user.ts';
 
 const STEPS = 40;
@@ -36,8 +37,6 @@ const REPAIR_MS = 1500;
 const QUIET_MS = 5000;
 const COMPACTION_MS = 3000;
 const WEEK_MS = 7 * 86_400_000;
-
-type Writing = (room: Room, key: string, text: string) => Promise<RoomWrite>;
 
 const WRITINGS: Readonly<Record<string, Writing>> = {
   update: (room, key, text) => room.update(tasks, key, { [text]: true }),
@@ -58,7 +57,7 @@ const WEIGHTS = {
   wait: 1,
 };
 
-/** All that `counts` can have. */
+/** All that `counts` can have, unless the run `hasRetries`. */
 export const ENTRIES: readonly string[] = [
   ...Object.keys(WEIGHTS),
   'compaction',
@@ -77,20 +76,10 @@ export interface RunOptions {
   readonly isTopicAlone?: boolean;
   /** Users also cancel pending writes. */
   readonly hasCancels?: boolean;
+  /** Users also resend refused writes, and cancel writes whose answers are lost. */
+  readonly hasRetries?: boolean;
   /** Gets how often each operation has run, and what has become of the secrets. */
   readonly counts?: Record<string, number>;
-}
-
-interface Made {
-  readonly user: User;
-  readonly id: string;
-  readonly key: string;
-  readonly text: string;
-  readonly hides: boolean;
-  readonly cancel: RoomWrite['cancel'];
-  isSettled: boolean;
-  isCancelled: boolean;
-  mayBeRefused: boolean;
 }
 
 /** Rejects with the list of the operations if a promise is broken. */
@@ -142,10 +131,12 @@ export async function runSeed(options: RunOptions): Promise<void> {
     if (leaked.length > 0) throw new Error(`the outsider sees ${leaked.join()}`);
     for (const { user, id, text, mayBeRefused } of made)
       if (!mayBeRefused && user.refusals.has(id))
-        throw new Error(`${text} is refused with ${user.refusals.get(id)} without a restore`);
+        throw new Error(
+          `${text} is refused with ${user.refusals.get(id)!.errorName} without a restore`,
+        );
   }
 
-  async function write(user: User, writing: Writing, key: string, text: string): Promise<void> {
+  async function write(user: User, writing: Writing, key: string, text: string): Promise<Made> {
     const { id, cancel, settled } = await world.result(writing(user.room, key, text));
     const it: Made = {
       ...{ user, id, key, text, cancel, hides: writing === hide },
@@ -153,6 +144,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
     };
     made.push(it);
     if (hasCancels) void settled().then(() => (it.isSettled = true));
+    return it;
   }
 
   /** A page of 0.3.0 cannot say which pending writes it had shown. */
@@ -251,12 +243,26 @@ export async function runSeed(options: RunOptions): Promise<void> {
     }
   }
 
+  const retries = new Retries({
+    ...{ world, made, write, setOnline },
+    random: new SeededRandom(seed, 'retries'),
+    users: users.filter(({ reading }) => reading !== 'earlier'),
+    writings: Object.values(WRITINGS),
+    addTask: (key, value) => world.result(onServer().publish(tasks, { key, value })),
+    isOutdated: (user) => outdated.has(user),
+    note(entry, details) {
+      lines.push(`${entry}: ${details}`);
+      count(entry);
+    },
+  });
+
   try {
     for (let step = 1; step <= STEPS; step++) {
       const name = random.pick(names);
       lines.push(`#${step} ${name}: ${await perform(name, step)}`);
       count(name);
       if (hasCancels && cancels.happens(0.2)) cancelOne();
+      if (options.hasRetries) await retries.step(step);
       await world.wait(STEP_MS);
       await check();
       noteReturns();
@@ -273,6 +279,8 @@ export async function runSeed(options: RunOptions): Promise<void> {
     await world.wait(STEP_MS);
     await check();
     const stored = await textsFor('an insider');
+    for (const { text, isCancelled } of made)
+      if (isCancelled && stored.has(text)) throw new Error(`${text} is cancelled, but stored`);
     for (const { user, id, text } of made.filter(({ isCancelled }) => !isCancelled)) {
       const fate = stored.has(text) ? 'stored' : user.refusals.has(id) ? 'refused' : undefined;
       if (fate === undefined) throw new Error(`${text} is neither stored nor refused`);

@@ -1,7 +1,9 @@
 /** One user's page, which reads the tasks in one of several ways. */
-import type { Room, RoomFront } from '@odradek/rooms/client';
+import type { Connection } from '@odradek/ports';
+import type { RefusedWrite, Room, RoomFront } from '@odradek/rooms/client';
 import { query } from '@odradek/rooms/strict';
 import { ClientPage, watched, type RoomsWorld } from '@odradek/simulator/testing/rooms';
+import { holdMessages } from '../../../../packages/simulator/src/testing/client-page.ts';
 import type { EarlierClient } from '../releases/device.ts';
 import { ROOM, tasks, type Task } from './app.ts';
 
@@ -13,18 +15,21 @@ export class User {
   readonly reading: Reading;
   readonly front: RoomFront;
   readonly room: Room;
-  /** The ids of the writes that `onRefused` has got, with the names of their errors. */
-  readonly refusals = new Map<string, string>();
+  /** What `onRefused` has got, by id. */
+  readonly refusals = new Map<string, RefusedWrite>();
   /** A task as the page shows it now. */
   readonly shown: (key: string) => Task | undefined;
   isOnline = true;
+  /** What the present connection loses. */
+  #lost: 'answers' | 'all' | undefined;
 
   constructor(world: RoomsWorld, name: string, reading: Reading, earlier?: EarlierClient) {
     this.page = new ClientPage(world, name);
     this.reading = reading;
     if (reading === 'earlier') this.page.client = earlier!;
+    this.page.onConnection = (connection) => this.#makeLossy(connection);
     this.front = this.page.front();
-    this.front.onRefused(({ id, errorName }) => this.refusals.set(id, errorName));
+    this.front.onRefused((write) => this.refusals.set(write.id, write));
     this.room = this.front.room(ROOM);
     this.shown = reading === 'follow' ? this.#follow() : this.#watch(earlier);
   }
@@ -32,6 +37,18 @@ export class User {
   setOnline(isOnline: boolean): void {
     this.isOnline = isOnline;
     this.page.setOffline(!isOnline);
+  }
+
+  /** The page takes itself for online, until its connection ends. */
+  loseMessages(lost: 'answers' | 'all'): void {
+    this.#lost = lost;
+  }
+
+  #makeLossy(connection: Connection): void {
+    const send = connection.send.bind(connection);
+    this.#lost = undefined;
+    connection.send = (chunks) => this.#lost === 'all' || send(chunks);
+    holdMessages(connection, () => this.#lost !== undefined);
   }
 
   #watch(earlier: EarlierClient | undefined): User['shown'] {
