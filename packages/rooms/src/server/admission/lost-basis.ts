@@ -107,7 +107,8 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
     }
   }
   if ('reason' in verdict) return verdict;
-  const keys = [...touched.rows, ...written].map(({ key }) => key!);
+  // A missing ancestor is not among the rows.
+  const keys = [...[...touched.rows, ...written].map(({ key }) => key!), ...touched.ancestors];
   const failure = await whyPremiseFailed(sender, partition, write, keys);
   if (failure !== undefined) return failure;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
