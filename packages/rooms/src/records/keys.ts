@@ -20,6 +20,7 @@ export const FIRST_OFFSET_HEADER = 'odradek.first';
  * `SIGNATURE:SEQUENCE:AUTHOR|WRITER` in a page's edit or removal. It names the write that has made the event. In a page's
  * write of rows under a view it is opaque and has no colon (server/admission/sealed-basis.ts). Nor has that of a
  * call that appends events (server/admission/event-key-proofs.ts), or that runs in a database (server/admission/shown-proofs.ts).
+ * In a row that an erasure has written, it names the version that this replaces (server/log/row-versions.ts).
  */
 export const PROOF_HEADER = 'odradek.proof';
 /** Makes the record a note of the servers. In a room its key is `ROOM|`, and only an edit has a value. */

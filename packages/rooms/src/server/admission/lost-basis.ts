@@ -8,7 +8,7 @@ import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
 import { tagOf } from '../log/row-versions.ts';
-import { hasSurvived, wasResent } from '../log/surviving-versions.ts';
+import { hasSurvived, standInOf } from '../log/surviving-versions.ts';
 import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
 import {
   basisOf,
@@ -196,7 +196,10 @@ async function presenceOf(
   const tags = new Map(met.map((row) => [tagOf(row), row]));
   let presence: Presence = 'present';
   for (const version of needed) {
-    if (tags.delete(version.tag) || (await wasResent(partition, room, version))) continue;
+    if (tags.delete(version.tag)) continue;
+    const standIn = await standInOf(partition, room, version);
+    for (const [tag, row] of tags) if (row.offset === standIn) tags.delete(tag);
+    if (standIn !== undefined) continue;
     if (await hasSurvived(partition, room, version, acceptedMs, true)) continue;
     if (!version.isResendable) return 'lost';
     presence = 'awaited';

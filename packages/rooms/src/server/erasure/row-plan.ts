@@ -1,9 +1,10 @@
 /** Decides what becomes of one row of an erased author, and later writes that. */
 import { VERSION_HEADER } from '@odradek/client/versions';
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
-import { RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
+import { PROOF_HEADER, RESERVED_HEADERS, RESTORED_HEADER } from '../../records/keys.ts';
 import { rewriteHeader } from '../log/change-marks.ts';
 import { textHeader, type LogRecord } from '../log/log-record.ts';
+import { successionProofOf } from '../log/row-versions.ts';
 import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
@@ -99,7 +100,9 @@ export class RowPlan {
   /** The mark takes all of the author's records from the files. So a row that stays is written again, without an author. */
   #successorOf(row: LogRecord): Accepted {
     const { action } = this;
-    if (action !== 'keep' && action !== 'replace') return { value: null, headers: [] };
+    // A write that a restore has lost may rest on this version (admission/lost-basis.ts).
+    const proof = textHeader(PROOF_HEADER, successionProofOf(row));
+    if (action !== 'keep' && action !== 'replace') return { value: null, headers: [proof] };
     const { value, headers } = action === 'keep' ? row : this.#replacement!;
     const own = headers.filter(
       ({ key }) => key === VERSION_HEADER || !key.startsWith(RESERVED_HEADERS),
@@ -107,6 +110,6 @@ export class RowPlan {
     // It is no change, so it must not supersede one that a page sends again after a restore.
     if (action === 'keep') own.push(textHeader(RESTORED_HEADER, String(row.acceptedMs)));
     const offset = this.#history.authors.get(this.#survey.author)!;
-    return { value, headers: [...own, rewriteHeader({ action, offset })] };
+    return { value, headers: [...own, rewriteHeader({ action, offset }), proof] };
   }
 }

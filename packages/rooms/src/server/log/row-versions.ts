@@ -25,7 +25,14 @@ export const versionNameOf = (row: LogRecord): string =>
 export const tagOf = (row: LogRecord): string =>
   bytesToHex(sha256(utf8Encode(versionNameOf(row))).subarray(0, TAG_BYTES));
 
-/** Under this key the store's writes have a version that was sent again. No page's writer has one. */
+/** The proof of the record that an erasure writes in the place of this version, which leaves the log. */
+export const successionProofOf = (row: LogRecord): string => `#${tagOf(row)}`;
+
+/** Undefined unless the record has such a proof. */
+export const succeededTagIn = ({ proof }: LogRecord): string | undefined =>
+  proof?.startsWith('#') ? proof.slice(1) : undefined;
+
+/** Under this key the store's writes have a version that was sent again, or its successor by an erasure. No page's writer has one. */
 export const resentVersionKeyOf = (tag: string): string => `\n#${tag}`;
 
 /** And under this one by what a page knows of it. */

@@ -2,12 +2,16 @@
 import type { FollowedPartition } from './followed-partition.ts';
 import { resentVersionKeyOf, tagOf, type RowVersion } from './row-versions.ts';
 
-export const wasResent = (
+/** The offset of the record that stands for the version, if a page has sent it again or an erasure has replaced it. */
+export const standInOf = (
   partition: FollowedPartition,
   room: string,
   { tag }: RowVersion,
-): Promise<boolean> =>
-  partition.ask(({ writes }) => typeof writes.find(room, resentVersionKeyOf(tag), 0) === 'object');
+): Promise<number | undefined> =>
+  partition.ask(({ writes }) => {
+    const found = writes.find(room, resentVersionKeyOf(tag), 0);
+    return typeof found === 'object' ? found.offset : undefined;
+  });
 
 /**
  * Whether the log has not been restored to a point in front of this version, which existed at the time `atMs`.
