@@ -14,7 +14,7 @@ import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
-import { appOf, appWithCallsOf, appWithEventsOf, appWithRoomsOf } from './unnoted-restores/app.ts';
+import { appOf, appWithCallsOf, appWithChildrenOf, appWithEventsOf, appWithRoomsOf } from './unnoted-restores/app.ts';
 
 interface Stored {
   readonly disk: StoredFiles;
@@ -298,6 +298,14 @@ it('an app that an earlier commit has started notes once since when its events a
   expect(noted).toEqual([expect.stringMatching(/^\d{13}$/)]);
   await whileStopped(world, async () => {});
   expect(await times()).toEqual(noted);
+});
+
+it('a lost child returns whose parent an erasure of 5909867b has kept', async () => {
+  const { app, comments } = appWithChildrenOf(product);
+  const { world, visit } = await open('succession-5909867b', app);
+  await whileStopped(world, async () => world.servers[0]!.store.lose());
+  expect(await visit('bob')).toMatchObject({ refusals: [] });
+  expect(await world.result(world.servers[0]!.server!.room('team').read(comments))).toHaveLength(1);
 });
 
 it('a lost event that a page of 8128ee4e has resent gets its former id', async () => {

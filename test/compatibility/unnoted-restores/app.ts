@@ -30,6 +30,24 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
   return { app, tasks, plain, notes, changeNothing, rules };
 }
 
+/** An app whose comments are shown with their task. */
+export function appWithChildrenOf({ childOf, defineApp, table, topic }: typeof Product) {
+  const tasks = topic<string, Row>('tasks', { keep: 'latest', partitions: 1 });
+  const comments = table<{ of: string }>(tasks, 'comments', { indexes: { byTask: ['of'] } });
+  const app = defineApp({
+    topics: { tasks, comments },
+    authenticate: (_, { token }) => ({ id: token! }),
+    rooms: {
+      team: {
+        read: () => true,
+        write: { tasks: () => true, comments: () => true },
+        view: { tasks: (_, { value }) => !value.isPrivate, comments: childOf(tasks, 'of') },
+      },
+    },
+  });
+  return { app, tasks, comments };
+}
+
 /** An app whose calls append events, and store the key of one. */
 export function appWithEventsOf({ defineApp, mutation, table, topic }: typeof Product) {
   const tasks = topic<string, Row>('tasks', { keep: 'latest', partitions: 1 });

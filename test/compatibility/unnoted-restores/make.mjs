@@ -138,6 +138,7 @@ const APPS = {
   'repeated-events': 'appWithEventsOf',
   'noted-proof': 'appWithEventsOf',
   'dropped-call': 'appWithCallsOf',
+  succession: 'appWithChildrenOf',
 };
 
 const FILLERS = {
@@ -339,6 +340,19 @@ const FILLERS = {
     const erased = { offset: 8, timestampMs: nowMs(), write: 'ann|w:3' };
     await world.result(world.servers[0].server.room('team').erase(notes, erased));
     return { claimed };
+  },
+
+  /** The restore has lost Bob's comment on Ann's task. Ann was erased afterwards, and her task kept. */
+  async succession({ product, world, tasks, comments, open, accepted }) {
+    const ann = await open('ann');
+    const bob = await open('bob');
+    await accepted(ann.room.publish(tasks, { key: 'b', value: {} }));
+    const restore = await product.backUp(world);
+    await accepted(bob.room.publish(comments, { key: 'c', value: { of: 'b' } }));
+    for (const { page } of [ann, bob]) page.setOffline(true);
+    await world.wait(SETTLING_MS);
+    await restore();
+    await world.result(world.servers[0].server.eraseAuthor('ann', { rows: { tasks: 'keep' } }));
   },
 };
 
