@@ -14,7 +14,13 @@ import { describe, expect, it } from 'vitest';
 import { decodeValue } from '../../packages/rooms/src/adapters/encoding.ts';
 import type { EarlierClient } from '../rooms/model/releases/device.ts';
 import { storedData, type StoredFiles } from './stored-data.ts';
-import { appOf, appWithCallsOf, appWithChildrenOf, appWithEventsOf, appWithRoomsOf } from './unnoted-restores/app.ts';
+import {
+  appOf,
+  appWithCallsOf,
+  appWithChildrenOf,
+  appWithEventsOf,
+  appWithRoomsOf,
+} from './unnoted-restores/app.ts';
 
 interface Stored {
   readonly disk: StoredFiles;

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { postgres, type Bridge } from '@odradek/postgres';
 import type { BridgePort, SourceLog } from '@odradek/rooms/bridges';
 import { childOf, defineApp, table, topic } from '@odradek/rooms/strict';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { backUpBroker, restoreBroker } from '../../packages/node/src/backup.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -318,4 +318,89 @@ it.each([
   await pool.query(`${migration}; ${SECRET}`);
   await until(async () => (await isStored()) && (await shown()) === '');
   expect(seen.join()).not.toContain('secret');
+});
+
+describe('a deploy while no bridge runs', () => {
+  /** So many that the reconciliation takes several steps, between which a new child is delivered. */
+  const MANY_ORDERS =
+    "insert into orders select lpad(n::text, 5, '0'), false, 'south' from generate_series(1, 6000) n";
+  const HIDE_UNNOTED = `alter table orders disable trigger user; ${HIDE} where id = 'a'; alter table orders enable trigger user`;
+  const COLLECT =
+    'begin isolation level repeatable read; lock table odradek.turn; select odradek.collect(false); commit';
+  const ORDERS = { topic: orders, room: 'site', value: "json_build_object('isPrivate', private)" };
+  const NEW_ORDERS = { ...ORDERS, value: "json_build_object('isPrivate', private, 'x', 1)" };
+  const NEW_NOTES = {
+    topic: notes,
+    room: 'site',
+    value: "json_build_object('of', parent, 'x', 1)",
+  };
+
+  type Stage = Awaited<ReturnType<typeof start>>;
+
+  async function deploy(change: (stage: Stage) => Promise<unknown>) {
+    const stage = await start();
+    const { pool, bridge, startBridge, isStored } = stage;
+    await pool.query(MANY_ORDERS);
+    await bridge().caughtUp();
+    await bridge().stop();
+    await change(stage);
+    await pool.query(SECRET);
+    startBridge();
+    await until(isStored, PATIENCE);
+    await bridge().caughtUp();
+    return stage;
+  }
+
+  const HIDINGS: Record<string, (stage: Stage) => Promise<unknown>> = {
+    async 'new options drop the hiding from the outbox'({ pool, db }) {
+      await pool.query(`${HIDE} where id = 'a'`);
+      await pool.query(COLLECT);
+      await db.syncTable('notes', NEW_NOTES);
+    },
+    async 'the end of another audience drops it'({ pool, db }) {
+      await pool.query(`${HIDE} where id = 'a'`);
+      await pool.query(COLLECT);
+      await db.unsyncTable('tags', { topic: tags });
+    },
+    async 'new options follow the request for a repair'({ pool, db }) {
+      await pool.query(HIDE_UNNOTED);
+      await db.syncTable('orders', ORDERS);
+      await db.syncTable('notes', NEW_NOTES);
+    },
+    async 'new options come with a disabled trigger'({ pool, db }) {
+      await pool.query(HIDE_UNNOTED);
+      await db.syncTable('orders', NEW_ORDERS);
+    },
+    'a new column comes with a disabled trigger': ({ pool }) =>
+      pool.query(`alter table orders add x integer; ${HIDE_UNNOTED}`),
+  };
+
+  it.each(Object.keys(HIDINGS))('shows no child of a hidden parent if %s', async (name) => {
+    const { seen, shown } = await deploy(HIDINGS[name]!);
+    await until(async () => (await shown()) === '', PATIENCE);
+    expect(seen.join()).not.toContain('secret');
+  });
+
+  it('keeps the need for a repair in a schema that an earlier release has installed', async () => {
+    const { seen } = await deploy(async (stage) => {
+      await stage.pool.query(`
+        create or replace function odradek.request_reconciliation(topic text, reason text, has_new_plan boolean default false)
+        returns void language sql as $$
+          update odradek.topics set generation = generation + 1, revision = revision + $3::integer, reason = $2 where topic = $1
+        $$`);
+      await stage.db.install();
+      await HIDINGS['new options follow the request for a repair']!(stage);
+    });
+    expect(seen.join()).not.toContain('secret');
+  });
+
+  it('holds no room if no change is missing', async () => {
+    const { seen } = await deploy(async ({ pool, db }) => {
+      await pool.query('alter table orders add x integer');
+      await db.syncTable('orders', NEW_ORDERS);
+      await db.syncTable('notes', NEW_NOTES);
+    });
+    expect(seen).toContain('open,secret');
+    expect(seen).not.toContain('RuleFailed');
+  });
 });

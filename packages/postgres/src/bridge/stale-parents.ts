@@ -3,14 +3,13 @@
  * parent that Postgres has hidden, or show a parent whose children Postgres has deleted. So the rooms that get such a write are held
  * until the topic is reconciled.
  *
- * The hold begins without any room, as soon as the lack is known. It then remembers the lack, whose reason a later request can replace.
+ * The hold begins without any room, as soon as the lack is known. It then remembers the lack, whose reason a later request of the log can replace.
  * A pause begins it only in a table of parents or children. But any pause prolongs it, because a reconciliation then leaves stray rows in the rooms.
  */
 import { joinName, splitName, tableOfKey } from '@odradek/rooms/bridges';
 import type { BridgePort, OutsideChange, SourceLog } from '@odradek/rooms/bridges';
 import { audiencesOf } from '../mutations/changed-rows.ts';
-import { kindOf } from '../schema/reasons.ts';
-import { FINGERPRINT, differenceOf } from '../tables/fingerprint.ts';
+import { MAY_HAVE_MISSED_CHANGES } from '../tables/fingerprint.ts';
 import { bookkeeping, type ReservedConnection } from './connection.ts';
 import { awaitsRepair, topicStates, type TopicState } from './topic-states.ts';
 
@@ -38,9 +37,6 @@ interface Held {
   readonly position: number;
 }
 
-/** Of an audience: its topic, its stored fingerprint, and its present one. */
-type Fingerprints = readonly [topic: string, stored: string | null, present: string];
-
 const linkedTablesOf = ({ app }: BridgePort): string[] =>
   (app.links ?? []).flatMap(({ parent, child }) => [parent, child]);
 
@@ -48,13 +44,6 @@ const linkedTablesOf = ({ app }: BridgePort): string[] =>
 export const linkedTopicsOf = (port: BridgePort): string[] => [
   ...new Set(linkedTablesOf(port).map((name) => splitName(name)[0])),
 ];
-
-/** The topics for which tables/watch.ts will request a repair when it next looks, as after a trigger was disabled. */
-const unrepairedOf = (all: readonly Fingerprints[]): string[] =>
-  all.flatMap(([topic, stored, present]) => {
-    const reason = differenceOf(stored, present);
-    return reason !== undefined && kindOf(reason) === 'repair' ? topic : [];
-  });
 
 export class StaleParents {
   readonly #cursors: Cursors;
@@ -74,11 +63,14 @@ export class StaleParents {
     return this.#topics.length > 0 ? [topicStates(this.#cursors.rows, this.#topics)] : [];
   }
 
-  /** A statement whose answer is for `unrepairedOf`. It has to precede a look at the states, or a request could come between them. */
+  /**
+   * A statement that finds the topics for which tables/watch.ts will request a repair when it next looks, as after a trigger was disabled.
+   * It has to precede a look at the states, or that request could come between them.
+   */
   #fingerprinting(topics: readonly string[]): string {
     const tables = [...this.#tables].filter((it) => topics.includes(splitName(it)[0]));
     return `set local jit = off; select to_json(array(
-      select json_build_array(topic, fingerprint, ${FINGERPRINT}) from (${audiencesOf(tables)}) as audience
+      select topic from (${audiencesOf(tables)}) as audience where ${MAY_HAVE_MISSED_CHANGES}
     ))::text as answer`;
   }
 
@@ -87,7 +79,7 @@ export class StaleParents {
     const topics = this.#topics.filter((it) => this.isLacking(it));
     if (topics.length === 0) return [];
     const reading = bookkeeping(this.#fingerprinting(topics));
-    return unrepairedOf((await this.#cursors.sql.run<[Fingerprints[]]>(reading))[0]);
+    return (await this.#cursors.sql.run<[string[]]>(reading))[0];
   }
 
   /** Whether a lack has been noted, and the topic is not reconciled yet. */
@@ -117,10 +109,9 @@ export class StaleParents {
     );
     if (linked.length === 0) return;
     // The round that has brought these changes may also have suspended an audience.
-    const [fingerprints, states] = await this.#cursors.sql.run<[Fingerprints[], TopicState[]]>(
+    const [unrepaired, states] = await this.#cursors.sql.run<[string[], TopicState[]]>(
       bookkeeping(this.#fingerprinting(linked.map(({ topic }) => topic)), ...this.looking),
     );
-    const unrepaired = unrepairedOf(fingerprints);
     for (const state of states) {
       const { topic } = state;
       const rooms = linked.filter((it) => it.topic === topic).map(({ room }) => room);

@@ -1,6 +1,6 @@
 /** Tells which topics may lack a committed change that is not in the outbox, and that only a reconciliation can bring. */
 import { COLLECTOR_ROW } from '../schema/newest.ts';
-import { kindOf } from '../schema/reasons.ts';
+import { kindOf, tellsOfMissedChanges } from '../schema/reasons.ts';
 import { texts } from './connection.ts';
 
 export interface TopicState {
@@ -50,7 +50,7 @@ export function whereRechecksWait(
   return isNamed || !hasBegun || reasons.map(kindOf).includes('repair') ? 'all' : 'readers';
 }
 
-/** A deploy alone drops no change of a row. If a dispute about its options does, the relay says so (relay.ts). */
+/** If a dispute about the options of a deploy drops a change, the relay says so instead (relay.ts). */
 export const awaitsRepair = (state: TopicState): boolean =>
   whereRechecksWait({ ...state, interrupted: [] }, false) !== 'nowhere' &&
-  state.reasons.map(kindOf).includes('repair');
+  state.reasons.some(tellsOfMissedChanges);

@@ -5,6 +5,7 @@ import { RETURN_ON_REPLICA } from './copies.ts';
 import { CURSORS, ONE_CURSOR_EACH } from './cursors.ts';
 import { EVALUATION } from './evaluation.ts';
 import { GIVING_WAY } from './giving-way.ts';
+import { AFTER_MISSED_CHANGES, markedIf, tellingOfMissedChanges } from './reasons.ts';
 import { RECONCILIATION } from './reconciliation.ts';
 import { UPKEEP } from './upkeep.ts';
 
@@ -65,17 +66,29 @@ deferrable initially deferred for each row execute function odradek.note_commit(
 alter table odradek.changes enable always trigger note_commit;
 `;
 
+/** A log that keeps less than all gets a request of its own when it returns. */
+const AWAITS_REPAIR = `${tellingOfMissedChanges('it.reason')} and exists (
+    select from odradek.cursors where cursors.topic = $1 and keeps = 'all' and cursors.generation < it.generation + requests
+  )`;
+
+export const REQUEST_RECONCILIATION: string = `
+-- The caller has locked odradek.turn.
+create or replace function odradek.request_reconciliation(topic text, reason text, has_new_plan boolean default false)
+returns void language sql as $$
+  insert into odradek.topics as it (topic, reason) values ($1, $2) on conflict (topic)
+  do update set generation = it.generation + 1, revision = it.revision + $3::integer,
+  reason = ${markedIf(`not ${tellingOfMissedChanges('$2')} and ${AWAITS_REPAIR}`, '$2')}
+$$;
+`;
+
+/** Finds a `request_reconciliation` whose new reason hides that a repair is due. */
+export const EARLIER_REQUEST: string = `select from pg_catalog.pg_proc
+  where pronamespace = to_regnamespace('odradek') and proname = 'request_reconciliation' and strpos(prosrc, '${AFTER_MISSED_CHANGES}') = 0`;
+
 const SHARED = `
 create function odradek.place(topic text, room text, key text) returns uuid language sql stable
 return encode(substr(sha256(convert_to(topic || '|' || room || '|' || coalesce(key, ''), 'UTF8')), 1, 16), 'hex')::uuid;
-
--- The caller has locked odradek.turn.
-create function odradek.request_reconciliation(topic text, reason text, has_new_plan boolean default false)
-returns void language sql as $$
-  insert into odradek.topics as it (topic, reason) values ($1, $2) on conflict (topic)
-  do update set generation = it.generation + 1, revision = it.revision + $3::integer, reason = $2
-$$;
-`;
+${REQUEST_RECONCILIATION}`;
 
 export const FUNCTIONS: string =
   OF_WRITERS +

@@ -10,9 +10,11 @@ import {
 } from './copies.ts';
 import {
   EARLIER_NOTE_COMMIT,
+  EARLIER_REQUEST,
   FUNCTIONS,
   NOTE_COMMIT,
   PUBLISH,
+  REQUEST_RECONCILIATION,
   UNNOTED_PUBLISH,
 } from './functions.ts';
 import {
@@ -81,6 +83,7 @@ const mayRenew = (earlier: string): string => `exists (${earlier}
 
 const MAY_RENEW_PUBLISH = mayRenew(UNNOTED_PUBLISH);
 const MAY_RENEW_NOTE_COMMIT = mayRenew(EARLIER_NOTE_COMMIT);
+const MAY_RENEW_REQUEST = mayRenew(EARLIER_REQUEST);
 
 /**
  * PL/pgSQL that gives a copy of the schema what an installation would have put there. A former replica has its rows, but its
@@ -114,6 +117,10 @@ if found_format = ${FORMAT} then
   if ${MAY_RENEW_PUBLISH} then
     perform ${INSTALL_LOCK};
     ${run(PUBLISH)}
+  end if;
+  if ${MAY_RENEW_REQUEST} then
+    perform ${INSTALL_LOCK};
+    ${run(REQUEST_RECONCILIATION)}
   end if;
   if ${MAY_RENEW_SECOND} then
     perform ${INSTALL_LOCK};
@@ -149,7 +156,7 @@ export async function install(pool: Pool): Promise<void> {
     const { rows } = await sql.query(`select where ${IS_INSTALLED}`);
     if (rows.length === 0) return false;
     await sql.query(`do ${literal(`begin ${REFUSE_COPY} end`)}`);
-    const due = `select where ${LACKS_STATE} or ${MAY_RENEW_PUBLISH} or ${MAY_RENEW_NOTE_COMMIT} or ${MAY_RENEW_SECOND}`;
+    const due = `select where ${LACKS_STATE} or ${MAY_RENEW_PUBLISH} or ${MAY_RENEW_NOTE_COMMIT} or ${MAY_RENEW_REQUEST} or ${MAY_RENEW_SECOND}`;
     return (await sql.query(due)).rows.length === 0 && (await readSource(sql)).format === FORMAT;
   });
   if (!isCurrent) await runBlock(pool, installSql());

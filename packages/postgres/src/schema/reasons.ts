@@ -61,3 +61,22 @@ export function kindOf(stored: string): ReasonKind {
   const reason = reasonIn(stored);
   return reason === undefined ? 'repair' : KINDS[reason];
 }
+
+/**
+ * Stands in front of a reason that is no repair, if the rooms may lack changes all the same: the request has dropped some, or takes
+ * the place of a repair. Earlier releases read only the end of the text.
+ */
+export const AFTER_MISSED_CHANGES = 'after missed changes: ';
+
+export const tellsOfMissedChanges = (stored: string): boolean =>
+  stored.startsWith(AFTER_MISSED_CHANGES) || kindOf(stored) === 'repair';
+
+const HARMLESS = Object.keys(KINDS).filter((it) => kindOf(it) !== 'repair');
+
+/** The same for an SQL expression. */
+export const tellingOfMissedChanges = (stored: string): string =>
+  `(starts_with(${stored}, '${AFTER_MISSED_CHANGES}') or ${stored} !~ '(^|: )(${HARMLESS.join('|')})$')`;
+
+/** An SQL expression for the text, with `AFTER_MISSED_CHANGES` in front if the condition holds. */
+export const markedIf = (condition: string, text: string): string =>
+  `case when ${condition} then '${AFTER_MISSED_CHANGES}' else '' end || ${text}`;

@@ -1,13 +1,14 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
 import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
-import type { Reason } from '../schema/reasons.ts';
+import { kindOf, markedIf, type Reason } from '../schema/reasons.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
 import { NOTING_CALL } from './calls.ts';
 import {
   FINGERPRINT,
   IS_ROW_TRIGGER,
+  MAY_HAVE_MISSED_CHANGES,
   ONLY_INDEXES,
   RELATIONS,
   SOURCES,
@@ -64,6 +65,11 @@ export async function readAudience(
 export const droppingRowsOf = (topic: string): string =>
   `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
 
+/** An SQL condition: `droppingRowsOf` would take a change that a log has yet to get. */
+export const hasUndeliveredRows = (topic: string): string => `exists (
+  select from odradek.cursors join odradek.outbox using (topic)
+  where topic = ${literal(topic)} and keeps = 'all' and is_of_table and outbox.position > cursors.position)`;
+
 /** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
 function storing(
   audience: Audience,
@@ -83,11 +89,13 @@ function storing(
     lister,
     evaluator,
   } = audience;
+  const text = literal(`${table_name}: ${reason}`);
   return `declare
   former odradek.audiences;
   made odradek.audiences;
   fault text;
   has_new_plan boolean;
+  has_missed_changes boolean;
 begin
   made.table_name := ${literal(table_name)};
   made.topic := ${literal(topic)};
@@ -104,7 +112,10 @@ begin
   select ${RELATIONS} into made.relations from (select made.*) as audience;
 
   delete from odradek.audiences where id = ${idOfAudience(audience)} returning * into former;
+  select former.id is not null and (former.problem is not null or ${MAY_HAVE_MISSED_CHANGES})
+  into has_missed_changes from (select former.*) as audience;
   if exists (select from unnest('{room,key,value}'::text[]) as it where former.options -> it <> made.options -> it) then
+    has_missed_changes := has_missed_changes or ${hasUndeliveredRows(topic)};
     ${droppingRowsOf(topic)};
   end if;
   made.id := case when former.options -> 'identity' = made.options -> 'identity'
@@ -136,7 +147,7 @@ begin
     is distinct from (made.id, made.version, made.is_exclusive, made.lister, made.evaluator, made.problem);
   if ${reason !== ONLY_INDEXES} or has_new_plan or former.finders <> made.finders
     or ${withoutIndexes('former.fingerprint')} <> ${withoutIndexes('made.fingerprint')} then
-    perform odradek.request_reconciliation(made.topic, ${literal(`${table_name}: ${reason}`)}, has_new_plan);
+    perform odradek.request_reconciliation(made.topic, ${kindOf(reason) === 'repair' ? text : markedIf('has_missed_changes', text)}, has_new_plan);
   end if;
 end;`;
 }

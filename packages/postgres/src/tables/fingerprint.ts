@@ -1,5 +1,5 @@
 /** Tells whether the schema under an audience has changed. The SQL is about a row `audience`, and locks no table of the app. */
-import type { Reason } from '../schema/reasons.ts';
+import { kindOf, type Reason } from '../schema/reasons.ts';
 import { familyOf, FIRST_USER_OID, oidOf } from './catalog.ts';
 
 /** By name if it was recreated or swapped, and else by oid, if it was renamed. */
@@ -82,6 +82,17 @@ export const digestOf = (facts: string): string =>
 export const FINGERPRINT: string = `(select concat_ws(' ',
   ${ASPECTS.map(([, facts]) => digestOf(facts)).join(',\n  ')}
 ) from (select ${RELATIONS} as oids offset 0) as it)`;
+
+/**
+ * Whether a row may have changed without a note since the fingerprint was stored, whatever else has changed. It looks at the
+ * relations of that time, so a new partition does not count.
+ */
+export const MAY_HAVE_MISSED_CHANGES: string = `(select ${ASPECTS.flatMap(([reason, facts], at) =>
+  kindOf(reason) === 'repair'
+    ? `${digestOf(facts)}::text is distinct from split_part(audience.fingerprint, ' ', ${at + 1})`
+    : [],
+).join('\n  or ')}
+from (select audience.relations::oid[] as oids offset 0) as it)`;
 
 export function differenceOf(before: string | null, now: string): Reason | undefined {
   const [old, current] = [before?.split(' '), now.split(' ')];

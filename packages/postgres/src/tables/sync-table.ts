@@ -3,9 +3,10 @@ import { identifier, literal, type Pool, type Queryable } from '../pool.ts';
 import { REFUSE_DURING_RESTORE } from '../schema/copies.ts';
 import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
-import { reasonInSql, type Reason } from '../schema/reasons.ts';
+import { markedIf, reasonInSql, type Reason } from '../schema/reasons.ts';
 import {
   droppingRowsOf,
+  hasUndeliveredRows,
   idOfAudience,
   BY_MIGRATION,
   migrationOf,
@@ -199,9 +200,10 @@ export async function syncTable(
 
 /** Within `whileChanging`. Resolves with whether it was there. */
 async function deleteAudience(sql: Queryable, key: AudienceKey): Promise<boolean> {
+  const text = `table_name || ': ' || ${reasonInSql('it is no longer followed')}`;
   const { rows } = await sql.query(
     `delete from odradek.audiences where id = ${idOfAudience(key)}
-    returning odradek.request_reconciliation(topic, table_name || ': ' || ${reasonInSql('it is no longer followed')}, true)`,
+    returning odradek.request_reconciliation(topic, ${markedIf(hasUndeliveredRows(key.topic), text)}, true)`,
   );
   if (rows.length === 0) return false;
   await sql.query(droppingRowsOf(key.topic));
