@@ -58,6 +58,25 @@ export async function leaveUnadopted(folder: string): Promise<void> {
   dump(server.urlOf(), folder);
 }
 
+/** While no bridge ran, the step from `WIDE` to `NARROW` has dropped a change from the outbox. */
+export async function dropChange(folder: string): Promise<void> {
+  await using server = await startPostgres(await freePort());
+  const pool = poolOf(server.urlOf());
+  const db = postgres(pool);
+  await pool.query(TABLE);
+  await db.syncTable('items', WIDE);
+  await using broker = await startBroker({ app: shopApp(db), port: 0, dataDir: `${folder}/data` });
+  const bridge = db.bridge(broker);
+  await bridge.caughtUp();
+  await bridge.stop();
+  await pool.query('update items set n = 1');
+  await pool.query(
+    'begin isolation level repeatable read; lock table odradek.turn; select odradek.collect(false); commit',
+  );
+  await db.syncTable('items', NARROW);
+  dump(server.urlOf(), folder);
+}
+
 /** A restore has taken two calls that have published from the log. The first has been repeated since. */
 export async function losePublished(folder: string): Promise<void> {
   await using server = await startPostgres(await freePort());

@@ -14,6 +14,7 @@ import {
 } from '../../packages/postgres/src/schema/install.ts';
 import { uninstall } from '../../packages/postgres/src/schema/uninstall.ts';
 import { definitionsWhere } from '../../packages/postgres/src/tables/declarations.ts';
+import { awaitsRepair, topicStates } from '../../packages/postgres/src/bridge/topic-states.ts';
 import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
 import { adoptionOf, bodyOf } from '../../packages/postgres/src/upgrade/first-function.ts';
 import { quietLogger } from '../support/broker-logs.ts';
@@ -209,6 +210,17 @@ it('an old server that restarts does not take back the migration of ff7abc11', a
   const { bridge, room } = await serve();
   await bridge.caughtUp();
   expect((await room.read('items')).map(({ value }) => value)).toEqual([{}]);
+});
+
+it('a reason of 83ea0482 tells of a dropped change, which the reconciliation brings', async () => {
+  const { pool, db, serve } = await open('dropped-change-83ea0482');
+  const [states] = await column(topicStates('odradek.cursors', ['items']));
+  expect(JSON.parse(states as string).map(awaitsRepair)).toEqual([true]);
+  await watchTables(pool, quietLogger('shop'));
+  await db.syncTable('items', NARROW);
+  const { bridge, room } = await serve();
+  await bridge.caughtUp();
+  expect((await room.read('items')).map(({ value }) => value)).toEqual([{ n: 1 }]);
 });
 
 it('the calls and the cursors of 3ecaa0e2 show what a restored log lacks', async () => {
