@@ -30,9 +30,12 @@ export const NOT_STORED = 0;
 export const UNCHECKABLE: RangePremise = [-1, Number.MAX_SAFE_INTEGER];
 
 /** A cancelled write that a server may have got. With only its sequence number, it may have changed anything. */
-export type Withdrawn = RowPremise | readonly [sequence: number];
+export type Withdrawn = RowPremise | WithdrawnSpan;
 
-/** Writes are sent in their order, so it is enough to name the earliest cancelled ones. */
+/** With `last`, it stands for all writes to the room and topic up to that one, although some may not be cancelled. */
+export type WithdrawnSpan = readonly [sequence: number, last?: number];
+
+/** So many cancelled writes are named one by one, and a span stands for the later ones. */
 export const WITHDRAWN_MAX = 8;
 
 /** Stands for a row's author among its fields. */

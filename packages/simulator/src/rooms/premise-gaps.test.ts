@@ -96,6 +96,38 @@ it('lets no write that is cancelled too late stand in for a refused one in a ran
   expect([refusals, await run(cancelling)]).toEqual([['NotAllowed', 'Superseded'], false]);
 });
 
+describe.each([
+  ['names its premises', (room: Room) => room.update(tasks, 'a', { title: SECRET })],
+  ['has a range', (room: Room) => fill(room).then(() => room.mutate(touchAll, SECRET))],
+])('behind twelve cancelled writes, a write that %s', (_, writeSecret) => {
+  /** Each would have made the row public. The server has refused all, except the one at `storedAt`. */
+  async function cancelAndWrite(storedAt?: number) {
+    const { world, run, page, room, network, comeBack, shownToCat } = await start();
+    await run((await run(room.update(tasks, 'a', { isPrivate: true }))).settled());
+    await world.wait(5000);
+    network.isDeaf = true;
+    const writes = [];
+    for (let at = 0; at < 12; at++)
+      writes.push(await run(room.update(tasks, 'a', { isPrivate: false, isBad: at !== storedAt })));
+    await world.wait(500);
+    page.setOffline(true);
+    for (const write of writes) void write.cancel();
+    await world.wait(500);
+    await run<unknown>(writeSecret(room));
+    return { refusals: await comeBack(), shown: await shownToCat() };
+  }
+
+  it.each([7, 8, 11])('is refused if the one at %i is stored', async (storedAt) => {
+    const { refusals, shown } = await cancelAndWrite(storedAt);
+    expect(shown).not.toContain(SECRET);
+    expect(refusals).toContain('Superseded');
+  });
+
+  it('is stored if none of them is', async () => {
+    expect((await cancelAndWrite()).refusals).not.toContain('Superseded');
+  });
+});
+
 describe('a write with a range that is resent', () => {
   async function startRefused(hiding: (room: Room) => Promise<unknown>) {
     const it = await start();

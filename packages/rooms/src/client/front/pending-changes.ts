@@ -5,7 +5,7 @@ import { hashOfText } from '../../records/digest.ts';
 import { fieldsOf } from '../../records/patch.ts';
 import type { Content } from '../../records/room-record.ts';
 import { AUTHOR_FIELD, WITHDRAWN_MAX, hashOfName } from '../../wire/premises.ts';
-import type { RangePremise, RowPremise, Withdrawn } from '../../wire/premises.ts';
+import type { RangePremise, RowPremise, Withdrawn, WithdrawnSpan } from '../../wire/premises.ts';
 import type { NewWrite, StoredWrite } from '../storage/format.ts';
 import { OrderedMap } from '../store/ordered-map.ts';
 import { contentOf } from './messages.ts';
@@ -96,6 +96,21 @@ function addTo(premises: Map<string, [...RowPremise]>, sequence: number, field: 
   if (name !== null) premises.get(id)!.push(hashOfName(name));
 }
 
+/** Names the cancelled writes between two sequence numbers. The map has them, or their numbers. */
+export function withdrawnIn(
+  cancelled: Sequences | Writes,
+  before: number,
+  after?: number,
+): WithdrawnSpan[] {
+  const scan = (count: number, isReversed?: boolean): number[] =>
+    cancelled
+      .scan({ after, before, isReversed }, count)
+      .map((it) => (typeof it === 'number' ? it : it.sequence));
+  return scan(WITHDRAWN_MAX + 1).map((it, at) =>
+    at < WITHDRAWN_MAX ? [it] : [it, scan(1, true)[0]!],
+  );
+}
+
 export class PendingChanges {
   /** By table, and then by the key that a row has there. */
   readonly #tables = new Map<string, Map<string, Row>>();
@@ -142,6 +157,7 @@ export class PendingChanges {
   ): Premises | undefined {
     const pending = new Map<string, [...RowPremise]>();
     const withdrawn = new Map<string, [...RowPremise]>();
+    const spans: WithdrawnSpan[] = [];
     let ownNames: string[] | undefined;
     const overwrites = ({ key, name }: Place): boolean =>
       key === write.key &&
@@ -153,13 +169,13 @@ export class PendingChanges {
         if (overwrites(field)) continue;
         const [last] = field.pending.scan({ before, isReversed: true }, 1);
         if (last !== undefined) addTo(pending, last, field);
-        for (const sequence of field.withdrawn.scan({ after: last, before }, WITHDRAWN_MAX))
-          addTo(withdrawn, sequence, field);
+        for (const it of withdrawnIn(field.withdrawn, before, last))
+          if (it[1]) spans.push(it);
+          else addTo(withdrawn, it[0], field);
       }
-    const unknown = this.#unknown.scan({ before }, WITHDRAWN_MAX).map((it): Withdrawn => [it]);
     return {
       pending: [...pending.values()],
-      withdrawn: [...withdrawn.values(), ...unknown],
+      withdrawn: [...withdrawn.values(), ...spans, ...withdrawnIn(this.#unknown, before)],
     };
   }
 

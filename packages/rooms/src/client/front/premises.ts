@@ -1,11 +1,12 @@
 /** Adds a write's premises (wire/premises.ts) to its `origin`, in the most exact form that fits. */
-import { UNCHECKABLE, WITHDRAWN_MAX, type Premise, type RowPremise } from '../../wire/premises.ts';
+import { UNCHECKABLE, type Premise, type RowPremise } from '../../wire/premises.ts';
 import { ORIGIN_LENGTH_MAX, type Unseen, type Seen } from '../../wire/seen.ts';
 import { laneKeyOf, type NewWrite, type StoredWrite } from '../storage/format.ts';
 import type { RoomContext } from './lazy-store.ts';
 import type { OutboxMirror } from './outbox-mirror.ts';
 import {
   PendingChanges,
+  withdrawnIn,
   type CountedRange,
   type LaneState,
   type Reach,
@@ -108,6 +109,7 @@ export function originWithPremises(
   changes.catchUp(state);
   const originOf = (premises: readonly Premise[], cancelled: readonly unknown[]): string =>
     JSON.stringify([...seen, null, [...kept, ...premises], cancelled]);
+  const allCancelled = (): readonly unknown[] => withdrawnIn(state.withdrawn, before);
   const listed = needsRange ? undefined : changes.premisesOf(write, before, reach, state);
   if (listed) {
     const { pending, withdrawn } = listed;
@@ -115,20 +117,17 @@ export function originWithPremises(
       return { origin: JSON.stringify(seen) };
     const exact = originOf(pending, withdrawn);
     if (exact.length <= LENGTH_MAX) return { origin: exact };
-    const sequences = [...new Set(withdrawn.map(([sequence]) => sequence))].sort((a, b) => a - b);
-    const earliest = sequences.slice(0, WITHDRAWN_MAX).map((sequence) => [sequence]);
     for (const count of isProvisional ? [] : LATEST_COUNTS)
-      for (const cancelled of [withdrawn, earliest]) {
+      for (const cancelled of [withdrawn, allCancelled()]) {
         const origin = originOf(latestOf(pending, count), cancelled);
         if (origin.length <= LENGTH_MAX) return { origin };
       }
   }
-  // A range does not count cancelled writes. One of any row that is stored after all could stand in for a premise.
-  const cancelled = state.withdrawn.scan({ before }, WITHDRAWN_MAX).map((it) => [it.sequence]);
   const found = isProvisional
     ? changes.rangeBefore(before)
     : rangeIn(state, mirror.unstored, before);
-  const origin = originOf(found ? [found.range] : [], cancelled);
+  // A range does not count cancelled writes. One of any row that is stored after all could stand in for a premise.
+  const origin = originOf(found ? [found.range] : [], allCancelled());
   if (kept.length > 0 && origin.length > LENGTH_MAX)
     return { origin: JSON.stringify([...seen, null, [UNCHECKABLE], []]) };
   return { origin, counted: found && [state.heard, found.heardCount, !!found.isChained] };

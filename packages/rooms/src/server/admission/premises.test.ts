@@ -19,7 +19,7 @@ it('reads the premises of a resent write, which names no rows', () => {
   expect(seenBy({ origin, acceptedMs: undefined, isRepeated: false })).toBeUndefined();
 });
 
-it.each(['1,[]', '[[1,2,3]]', '[[-1,2,3]]', '[[1,2,3,"4"]]', '[],[[1,2]]', '[],[[]]', '[[1,]]'])(
+it.each(['1,[]', '[[1,2,3]]', '[[-1,2,3]]', '[[1,2,3,"4"]]', '[],[[1,2,3]]', '[],[[]]', '[[1,]]'])(
   'cannot read %s',
   (premises) => expect(premisesIn(`[1,0,[],null,1,0,${premises}]`)).toBe('unreadable'),
 );

@@ -8,7 +8,13 @@ import { tablesOf } from '../../app/tables.ts';
 import { splitName } from '../../queries/tables.ts';
 import { hashOfText } from '../../records/digest.ts';
 import { hashOfName, isOfRow, isRange } from '../../wire/premises.ts';
-import type { Premise, RangePremise, RowPremise, Withdrawn } from '../../wire/premises.ts';
+import type {
+  Premise,
+  RangePremise,
+  RowPremise,
+  Withdrawn,
+  WithdrawnSpan,
+} from '../../wire/premises.ts';
 import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { Refused, Write } from '../log/writes/write.ts';
@@ -74,9 +80,12 @@ export async function whyPremiseFailed(
     if (failed && mayHide(services, write, withAllFields(failed))) return PREMISE_FAILED;
   }
   for (const it of named.withdrawn) {
-    if (isOfRow(it) && !isTouched(it)) continue;
-    if (!(await isStored(sender, partition, write, it[0]))) continue;
-    if (!isOfRow(it) || mayHide(services, write, it)) return CANCEL_FAILED;
+    const isHarmful = isOfRow(it)
+      ? isTouched(it) &&
+        (await isStored(sender, partition, write, it[0])) &&
+        mayHide(services, write, it)
+      : await isAnyStored(sender, partition, write, it);
+    if (isHarmful) return CANCEL_FAILED;
   }
   return undefined;
 }
@@ -92,7 +101,7 @@ const isNumbers = (list: unknown): list is number[] =>
   Array.isArray(list) && list.every(Number.isSafeInteger);
 const isPremise = (it: unknown): boolean =>
   isNumbers(it) && (it.length === 2 ? it[0]! <= 0 : it.length >= 4 && it[0]! >= 0);
-const isWithdrawn = (it: unknown): boolean => isNumbers(it) && (it.length === 1 || it.length >= 4);
+const isWithdrawn = (it: unknown): boolean => isNumbers(it) && it.length > 0 && it.length !== 3;
 
 /** Undefined if the origin has none. */
 export function premisesIn(origin: SentWrite['origin']): Named | 'unreadable' | undefined {
@@ -120,23 +129,47 @@ async function isStored(
 }
 
 async function isAllStored(
-  { writer, previous, allowance }: Relying,
+  sender: Relying,
   partition: FollowedPartition,
-  { room, sequence }: SentWrite,
+  write: SentWrite,
   [negative, count]: RangePremise,
 ): Promise<boolean> {
   if (count > RANGE_MAX) return false;
-  allowance.take('work', Math.max(0, count) / READS_PER_RECORD);
-  let before = sequence;
+  return (await countStored(sender, partition, write, [-negative, write.sequence], count)) >= count;
+}
+
+async function isAnyStored(
+  sender: Relying,
+  partition: FollowedPartition,
+  write: SentWrite,
+  [first, last]: WithdrawnSpan,
+): Promise<boolean> {
+  if (last === undefined) return isStored(sender, partition, write, first);
+  const count = last - first + 1;
+  if (count < 1 || count > RANGE_MAX) return true;
+  return (await countStored(sender, partition, write, [first, last + 1], count)) > 0;
+}
+
+/** It reads at most `readMax` writes from the store. */
+async function countStored(
+  { writer, previous, allowance }: Relying,
+  partition: FollowedPartition,
+  { room }: SentWrite,
+  [first, end]: readonly [number, number],
+  readMax: number,
+): Promise<number> {
+  allowance.take('work', Math.max(0, readMax) / READS_PER_RECORD);
+  let before = end;
   let accepted = 0;
-  for (let it = previous; it !== undefined && it.sequence >= -negative; it = it.previous) {
+  for (let it = previous; it !== undefined && it.sequence >= first; it = it.previous) {
+    if (it.sequence >= end) continue;
     before = it.sequence;
     if (it.markedRefusal === undefined) accepted++;
   }
   const stored = await partition.ask(({ writes }) =>
-    writes.countStored(room, writer.key, -negative, before, count),
+    writes.countStored(room, writer.key, first, before, readMax),
   );
-  return accepted + stored >= count;
+  return accepted + stored;
 }
 
 function mayHide({ app }: Services, { room, topic }: SentWrite, premise: RowPremise): boolean {
