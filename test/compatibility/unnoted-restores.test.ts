@@ -306,6 +306,12 @@ it('an app that an earlier commit has started notes once since when its events a
   expect(await times()).toEqual(noted);
 });
 
+it('a secret of 6b91cce9 is refused behind the tenth cancelled write, which is stored', async () => {
+  const { visit, titleOf } = await open('withdrawn-span-6b91cce9');
+  expect((await visit('bob')).refusals).toContain('Superseded');
+  expect(await titleOf(tasks, 'a')).toBe('public');
+});
+
 it('a lost child returns whose parent an erasure of 5909867b has kept', async () => {
   const { app, comments } = appWithChildrenOf(product);
   const { world, visit } = await open('succession-5909867b', app);

@@ -346,7 +346,7 @@ describe('a deploy while no bridge runs', () => {
     await change(stage);
     await pool.query(SECRET);
     startBridge();
-    await until(isStored, PATIENCE);
+    await until(isStored);
     await bridge().caughtUp();
     return stage;
   }
@@ -377,7 +377,7 @@ describe('a deploy while no bridge runs', () => {
 
   it.each(Object.keys(HIDINGS))('shows no child of a hidden parent if %s', async (name) => {
     const { seen, shown } = await deploy(HIDINGS[name]!);
-    await until(async () => (await shown()) === '', PATIENCE);
+    await until(async () => (await shown()) === '');
     expect(seen.join()).not.toContain('secret');
   });
 

@@ -5,6 +5,8 @@ import type * as Product from '../../../packages/rooms/src/entry.ts';
 interface Row {
   readonly title?: string;
   readonly isPrivate?: boolean;
+  /** A rule refuses such a task. */
+  readonly isBad?: boolean;
 }
 
 export function appOf({ defineApp, mutation, topic }: typeof Product) {
@@ -19,7 +21,11 @@ export function appOf({ defineApp, mutation, topic }: typeof Product) {
     rooms: {
       team: {
         read: () => true,
-        write: { tasks: () => true, plain: () => true, notes: () => rules.takesNotes },
+        write: {
+          tasks: (_, { value }) => !value?.isBad,
+          plain: () => true,
+          notes: () => rules.takesNotes,
+        },
         edit: { notes: () => true },
         mutations: [changeNothing],
         view: { tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat' },

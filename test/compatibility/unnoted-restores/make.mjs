@@ -342,6 +342,27 @@ const FILLERS = {
     return { claimed };
   },
 
+  /** Bob has cancelled ten changes of the task, and then written a secret into it. The server has stored only the last change. */
+  async 'withdrawn-span'({ product, world, tasks, open, put }) {
+    await put(tasks, { title: 'public', isPrivate: true });
+    const bob = await open('bob');
+    product.watched(bob.room.rows(tasks));
+    await world.wait(SETTLING_MS);
+    bob.page.setOffline(true);
+    bob.page.onConnection = (connection) => product.hideFields(connection, ['sequence']);
+    const writes = [];
+    for (let at = 0; at < 10; at++)
+      writes.push(
+        await world.result(bob.room.update(tasks, 'a', { isPrivate: false, isBad: at < 9 })),
+      );
+    bob.page.setOffline(false);
+    await world.wait(SETTLING_MS);
+    bob.page.setOffline(true);
+    for (const write of writes) void write.cancel();
+    await world.wait(SETTLING_MS);
+    await world.result(bob.room.update(tasks, 'a', { title: 'secret' }));
+  },
+
   /** The restore has lost Bob's comment on Ann's task. Ann was erased afterwards, and her task kept. */
   async succession({ product, world, tasks, comments, open, accepted }) {
     const ann = await open('ann');

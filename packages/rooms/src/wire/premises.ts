@@ -33,7 +33,7 @@ export const UNCHECKABLE: RangePremise = [-1, Number.MAX_SAFE_INTEGER];
 export type Withdrawn = RowPremise | WithdrawnSpan;
 
 /** With `last`, it stands for all writes to the room and topic up to that one, although some may not be cancelled. */
-export type WithdrawnSpan = readonly [sequence: number, last?: number];
+export type WithdrawnSpan = readonly [sequence: number] | readonly [first: number, last: number];
 
 /** So many cancelled writes are named one by one, and a span stands for the later ones. */
 export const WITHDRAWN_MAX = 8;
