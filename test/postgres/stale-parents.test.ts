@@ -320,6 +320,27 @@ it.each([
   expect(seen.join()).not.toContain('secret');
 });
 
+it('lets a running bridge deliver a change before new options would drop it', async () => {
+  const { pool, db, afterNextWrite } = await start();
+  const isWaiting = async () =>
+    (
+      await pool.query(
+        "select from pg_stat_activity where wait_event = 'PgSleep' and datname = current_database() and query like 'do %'",
+      )
+    ).rowCount! > 0;
+  let deployed: Promise<unknown> | undefined;
+  afterNextWrite.push(() => {
+    const value = "json_build_object('of', parent, 'x', 1)";
+    deployed = db.syncTable('notes', { topic: notes, room: 'site', value });
+    return until(isWaiting);
+  });
+  await pool.query(HIDE);
+  await until(() => deployed !== undefined);
+  await deployed;
+  const { rows } = await pool.query("select reason from odradek.topics where topic = 'orders'");
+  expect(rows).toEqual([{ reason: 'public.notes: the options have changed' }]);
+});
+
 describe('a deploy while no bridge runs', () => {
   /** So many that the reconciliation takes several steps, between which a new child is delivered. */
   const MANY_ORDERS =
@@ -370,6 +391,10 @@ describe('a deploy while no bridge runs', () => {
     async 'new options come with a disabled trigger'({ pool, db }) {
       await pool.query(HIDE_UNNOTED);
       await db.syncTable('orders', NEW_ORDERS);
+    },
+    async 'a copy is asked for behind a disabled trigger'({ pool, db }) {
+      await pool.query(HIDE_UNNOTED);
+      await db.syncTable('orders', { ...ORDERS, copy: true });
     },
     'a new column comes with a disabled trigger': ({ pool }) =>
       pool.query(`alter table orders add x integer; ${HIDE_UNNOTED}`),

@@ -46,7 +46,8 @@ export function whereRechecksWait(
   if (interrupted.length > 0) return 'all';
   if (requests <= 0) return 'nowhere';
   // Each request replaces the reason of the one before.
-  if (requests === 1 && kindOf(reasons[0]!) === 'check') return 'nowhere';
+  if (requests === 1 && kindOf(reasons[0]!) === 'check' && !tellsOfMissedChanges(reasons[0]!))
+    return 'nowhere';
   return isNamed || !hasBegun || reasons.map(kindOf).includes('repair') ? 'all' : 'readers';
 }
 

@@ -20,6 +20,8 @@ import { dollarQuoted, stateOf } from './session.ts';
 import { allChores, FIELDS, HAS_FIELD, urgentChores } from './triggers.ts';
 
 const NOT_PERMITTED = '42501';
+const DELIVERY_MS_MAX = 2000;
+const DELIVERY_STEP_MS = 10;
 
 export interface AudienceKey {
   /** As `syncTable` has found it. It stays when the table is renamed, since another may take that name. */
@@ -66,9 +68,19 @@ export const droppingRowsOf = (topic: string): string =>
   `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
 
 /** An SQL condition: `droppingRowsOf` would take a change that a log has yet to get. */
-export const hasUndeliveredRows = (topic: string): string => `exists (
+export const hasUndeliveredRows = (topic: string, ofCursor = 'true'): string => `exists (
   select from odradek.cursors join odradek.outbox using (topic)
-  where topic = ${literal(topic)} and keeps = 'all' and is_of_table and outbox.position > cursors.position)`;
+  where topic = ${literal(topic)} and keeps = 'all' and ${ofCursor} and is_of_table and outbox.position > cursors.position)`;
+
+/**
+ * PL/pgSQL for who holds `odradek.turn`, so that nothing more is collected. In a busy app some change is nearly always on its way,
+ * and to drop it would make rooms with `childOf` wait for the reconciliation.
+ */
+export const awaitingDelivery = (topic: string): string => `
+  for attempt in 1..${DELIVERY_MS_MAX / DELIVERY_STEP_MS} loop
+    exit when not ${hasUndeliveredRows(topic, 'holder is not null')};
+    perform pg_sleep(${DELIVERY_STEP_MS / 1000});
+  end loop;`;
 
 /** A block of PL/pgSQL, for who holds `odradek.turn`. What follows the chores is short, because writers wait for it. */
 function storing(
@@ -115,6 +127,7 @@ begin
   select former.id is not null and (former.problem is not null or ${MAY_HAVE_MISSED_CHANGES})
   into has_missed_changes from (select former.*) as audience;
   if exists (select from unnest('{room,key,value}'::text[]) as it where former.options -> it <> made.options -> it) then
+    ${awaitingDelivery(topic)}
     has_missed_changes := has_missed_changes or ${hasUndeliveredRows(topic)};
     ${droppingRowsOf(topic)};
   end if;

@@ -5,6 +5,7 @@ import { givingWay } from '../schema/giving-way.ts';
 import { whileChanging } from '../schema/install.ts';
 import { markedIf, reasonInSql, type Reason } from '../schema/reasons.ts';
 import {
+  awaitingDelivery,
   droppingRowsOf,
   hasUndeliveredRows,
   idOfAudience,
@@ -200,6 +201,7 @@ export async function syncTable(
 
 /** Within `whileChanging`. Resolves with whether it was there. */
 async function deleteAudience(sql: Queryable, key: AudienceKey): Promise<boolean> {
+  await sql.query(`do ${literal(`begin ${awaitingDelivery(key.topic)} end`)}`);
   const text = `table_name || ': ' || ${reasonInSql('it is no longer followed')}`;
   const { rows } = await sql.query(
     `delete from odradek.audiences where id = ${idOfAudience(key)}
