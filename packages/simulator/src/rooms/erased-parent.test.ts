@@ -90,10 +90,13 @@ it('does so if the erasure has replaced the row', async () => {
   expect(await comeBack()).toEqual(STORED);
 });
 
-it('decides about the child of an erased row without waiting', async () => {
-  const { erase, comeBack } = await start();
+it('refuses the child of an erased row at once, also if a new row has its key', async () => {
+  const { world, erase, comeBack } = await start();
   await erase('erase');
-  expect((await comeBack()).pending).toBe(0);
+  await world.result(
+    world.servers[0]!.server!.room('firm').publish(tasks, { key: 'a', value: {} }),
+  );
+  expect(await comeBack()).toEqual({ notes: 0, refusals: ['Superseded'], pending: 0 });
 });
 
 it('refuses the child if the kept row is older than the one that had hidden it', async () => {

@@ -198,6 +198,8 @@ async function presenceOf(
   for (const version of needed) {
     if (tags.delete(version.tag)) continue;
     const standIn = await standInOf(partition, room, version);
+    // Anybody may have made a new row with that key.
+    if (standIn === 'erased' && version.isAncestor) return 'lost';
     for (const [tag, row] of tags) if (row.offset === standIn) tags.delete(tag);
     if (standIn !== undefined) continue;
     if (await hasSurvived(partition, room, version, acceptedMs, true)) continue;

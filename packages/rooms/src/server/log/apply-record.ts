@@ -17,7 +17,13 @@ import {
   undoneWritesKeyOf,
   type LogRecord,
 } from './log-record.ts';
-import { resentTimeKeyOfRow, resentVersionKeyOf, succeededTagIn, tagOf } from './row-versions.ts';
+import {
+  ERASED_VERSION,
+  resentTimeKeyOfRow,
+  resentVersionKeyOf,
+  succeededTagIn,
+  tagOf,
+} from './row-versions.ts';
 import { resultBytesOf, storedBytesOf } from './sizes.ts';
 
 /** Takes the records of rooms in the order of the log. */
@@ -38,7 +44,13 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
         for (const key of [resentVersionKeyOf(tagOf(record)), resentTimeKeyOfRow(record)])
           state.writes.add(room, key, 0, offset);
       const succeeded = isRemembered ? succeededTagIn(record) : undefined;
-      if (succeeded !== undefined) state.writes.add(room, resentVersionKeyOf(succeeded), 0, offset);
+      if (succeeded !== undefined)
+        state.writes.add(
+          room,
+          resentVersionKeyOf(succeeded),
+          record.value === null ? ERASED_VERSION : 0,
+          offset,
+        );
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
       if (isRemembered && record.value === null && replaced === undefined)
         rememberDeletedEvent(state.writes, record);

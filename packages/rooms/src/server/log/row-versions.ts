@@ -35,6 +35,9 @@ export const succeededTagIn = ({ proof }: LogRecord): string | undefined =>
 /** Under this key the store's writes have a version that was sent again, or its successor by an erasure. No page's writer has one. */
 export const resentVersionKeyOf = (tag: string): string => `\n#${tag}`;
 
+/** The sequence number under that key if the successor is a deletion. Otherwise it is 0. */
+export const ERASED_VERSION = 1;
+
 /** And under this one by what a page knows of it. */
 export const resentTimeKeyOf = (keyHash: number, acceptedMs: number): string =>
   `\n#${keyHash}@${acceptedMs}`;

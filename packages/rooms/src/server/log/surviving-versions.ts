@@ -1,15 +1,17 @@
 /** Finds out whether a log that may have been restored has a version of a row. */
 import type { FollowedPartition } from './followed-partition.ts';
-import { resentVersionKeyOf, tagOf, type RowVersion } from './row-versions.ts';
+import { ERASED_VERSION, resentVersionKeyOf, tagOf, type RowVersion } from './row-versions.ts';
 
-/** The offset of the record that stands for the version, if a page has sent it again or an erasure has replaced it. */
+/** The offset of the record that stands for the version, if a page has sent it again or an erasure has replaced it. 'erased' if that has deleted the row. */
 export const standInOf = (
   partition: FollowedPartition,
   room: string,
   { tag }: RowVersion,
-): Promise<number | undefined> =>
+): Promise<number | 'erased' | undefined> =>
   partition.ask(({ writes }) => {
-    const found = writes.find(room, resentVersionKeyOf(tag), 0);
+    const key = resentVersionKeyOf(tag);
+    if (typeof writes.find(room, key, ERASED_VERSION) === 'object') return 'erased';
+    const found = writes.find(room, key, 0);
     return typeof found === 'object' ? found.offset : undefined;
   });
 
