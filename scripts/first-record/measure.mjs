@@ -8,7 +8,7 @@ import { bundleSite, serveSite } from './site.mjs';
 export const FIRST_RECORD_KIB = 235;
 
 /** The same until the first message of a room, with gzip. */
-export const FIRST_MESSAGE_KIB = { app: 102, bus: 124 };
+export const FIRST_MESSAGE_KIB = { app: 102, bus: 123 };
 
 /** For all files that the bundler writes, with gzip. */
 export const WHOLE_PAGE_KIB = { app: FIRST_MESSAGE_KIB.app, queries: 131, tables: 139 };
