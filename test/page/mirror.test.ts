@@ -22,6 +22,8 @@ const code = `
     async open(upstream) {
       const bus = await openBus({ name: 'profile', upstream, mirror: ['moves'] });
       globalThis.bus = bus;
+      // Otherwise the first record would share the processor with the downloads and the start of both pages.
+      await Promise.all([bus.preload(), bus.admin.listTopics()]);
       (async () => {
         for await (const { value } of bus.consume('moves', { from: 'earliest' }))
           took.push({ ...value, tookMs: nowMs() - value.atMs });
