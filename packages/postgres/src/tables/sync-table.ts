@@ -201,13 +201,14 @@ export async function syncTable(
 
 /** Within `whileChanging`. Resolves with whether it was there. */
 async function deleteAudience(sql: Queryable, key: AudienceKey): Promise<boolean> {
+  if ((await sql.query(`select where ${idOfAudience(key)} is not null`)).rows.length === 0)
+    return false;
   await sql.query(`do ${literal(`begin ${awaitingDelivery(key.topic)} end`)}`);
   const text = `table_name || ': ' || ${reasonInSql('it is no longer followed')}`;
-  const { rows } = await sql.query(
+  await sql.query(
     `delete from odradek.audiences where id = ${idOfAudience(key)}
     returning odradek.request_reconciliation(topic, ${markedIf(hasUndeliveredRows(key.topic), text)}, true)`,
   );
-  if (rows.length === 0) return false;
   await sql.query(droppingRowsOf(key.topic));
   return true;
 }
