@@ -55,6 +55,37 @@ describe('the collector', () => {
     expect(files.map(hasBytes)).toEqual([false, false, true, true]);
   });
 
+  it.each(LAYOUTS)(
+    'spares the file of a row that has moved to another room (%o)',
+    async (options) => {
+      const { world, run, server, stored, put, hasBytes } = await startAttachments(
+        appOf(),
+        options,
+      );
+      const rooms = ['team/2', 'team/3', 'team/4', 'team/5'];
+      const files = [await stored('unused')];
+      await put('unused', null);
+      for (const room of rooms) {
+        const photo = await stored('a');
+        await put('a', null);
+        await put('a', { photo }, 'ann', room);
+        files.push(photo);
+      }
+      await world.wait(2 * LONG_MS);
+      expect(files.map(hasBytes)).toEqual([false, true, true, true, true]);
+
+      const bytes = await run(server().room(ROOM).readFile(files[1]!));
+      const photo = await run(
+        server().room('team/2').attach(bytes, { name: 'a.png', type: 'image/png', owner: 'ann' }),
+      );
+      await put('a', { photo }, 'ann', 'team/2');
+      await world.wait(UNUSED_MS - 5000);
+      expect(hasBytes(files[1]!)).toBe(true);
+      await world.wait(UNUSED_MS);
+      expect([photo, ...files.slice(1)].map(hasBytes)).toEqual([true, false, true, true, true]);
+    },
+  );
+
   it('works on a server that never runs for a whole interval', async () => {
     const { world, server, stored, put, hasBytes, restart } = await startAttachments();
     const files = [await stored('a'), await stored('b')];

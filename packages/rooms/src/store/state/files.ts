@@ -181,6 +181,12 @@ export class FileIndex {
     );
   }
 
+  /** Visits the rooms that have an entry of the file with this id. */
+  roomsOf(id: string, visit: (room: string) => void): Promise<void> {
+    const range = keysUnder(SPACES.fileOwners + id);
+    return this.#shared.run(this.#each(range, ROOM_AND_KEY, ([room]) => visit(room)));
+  }
+
   /** Ends the references of a deleted room. */
   releaseRoom(roomKey: string): Steps {
     return this.#each(keysUnder(OF_ROOM.references + roomKey), OFFSET, ([offset]) => {

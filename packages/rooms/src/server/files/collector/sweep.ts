@@ -4,6 +4,7 @@ import { atRoom, type Call } from '../../peers/calls/api.ts';
 import type { Services } from '../../services.ts';
 import type { FileContents, StoredFile } from '../api.ts';
 import { isFull } from '../contents/errors.ts';
+import { createOtherRoomsSearch, type OtherRoomsSearch, type SomeFiles } from './other-rooms.ts';
 
 const FILES_PER_STEP = 200;
 const SWEEPS_PER_WAIT = 8;
@@ -12,11 +13,6 @@ const INTERVAL_MS_MAX = 86_400_000;
 
 export const sweepIntervalOf = (unusedFileMs: number): number =>
   Math.min(INTERVAL_MS_MAX, Math.max(INTERVAL_MS_MIN, Math.ceil(unusedFileMs / SWEEPS_PER_WAIT)));
-
-interface SomeFiles {
-  readonly room: string;
-  readonly ids: readonly string[];
-}
 
 type OneFile = Pick<StoredFile, 'room' | 'id'>;
 
@@ -28,12 +24,14 @@ export class Sweeper {
   readonly #contents: FileContents;
   readonly #lastUses: Call<SomeFiles, LastUse[]>;
   readonly #keys: Call<OneFile, string[]>;
+  readonly #searchOtherRooms: OtherRoomsSearch;
 
   constructor(services: Services, contents: FileContents) {
     this.#services = services;
     this.#contents = contents;
     this.#lastUses = atRoom(services, 'uses of files', (it) => lastUses(services, it));
     this.#keys = atRoom(services, 'keys of file', (it) => keysOf(services, it));
+    this.#searchOtherRooms = createOtherRoomsSearch(services);
   }
 
   /** A room that fails does not hold up the others. The sweep then rejects at its end. */
@@ -57,8 +55,15 @@ export class Sweeper {
       if (file.status === 'gone') await this.#tidyErased(file).catch(goOnIfFull);
     const files = all.filter(({ status }) => status !== 'gone');
     if (files.length === 0) return;
-    const uses = await this.#lastUses({ room: files[0]!.room, ids: files.map(({ id }) => id) });
-    for (const [at, file] of files.entries()) await this.#judge(file, uses[at]!).catch(goOnIfFull);
+    const { room } = files[0]!;
+    const uses = await this.#lastUses({ room, ids: files.map(({ id }) => id) });
+    // The search asks all partitions, so it leaves out the files that only go on waiting.
+    const due = files.filter(
+      (it, at) => uses[at] !== 'now' && (it.unusedMs === undefined || this.#isOver(it, uses[at]!)),
+    );
+    const usedElsewhere = await this.#searchOtherRooms({ room, ids: due.map(({ id }) => id) });
+    for (const [at, file] of files.entries())
+      await this.#judge(file, usedElsewhere.has(file.id) ? 'now' : uses[at]!).catch(goOnIfFull);
   }
 
   /** The mark 'gone' stays for ever, because a device can return with its copy after any time. */
