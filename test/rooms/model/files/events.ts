@@ -28,7 +28,7 @@ async function waitAWhile({ site, random }: Step): Promise<string> {
 async function awaitCollection({ site }: Step): Promise<string> {
   const { model, world } = site;
   await world.wait(COLLECTED_MS);
-  for (const file of model.files.filter((it) => !model.isUsed(it))) {
+  for (const file of model.files.filter((it) => !model.isSpared(it))) {
     const mayBeErased = model.withIdOf(file).some((it) => it.statuses.includes('gone'));
     const left = [...world.blobs.objects.keys()].filter(
       (key) => isKeyOf(file, key) && !(mayBeErased && key.endsWith('/gone')),
@@ -46,7 +46,7 @@ async function raceWithCollector({ site, random }: Step): Promise<string | undef
   const { model, world, bucket } = site;
   const file = anyOf(
     random,
-    model.files.filter((it) => isSurely(it, 'ready') && !model.isUsed(it)),
+    model.files.filter((it) => isSurely(it, 'ready') && !model.isSpared(it)),
   );
   if (file === undefined) return undefined;
   const held: (() => void)[] = [];

@@ -142,6 +142,11 @@ export class Model {
     return this.withIdOf(file).some((it) => this.isReferenced(it, items));
   }
 
+  /** A reference in any room keeps the collector away, although only one in the file's own room works. */
+  isSpared({ ref }: File): boolean {
+    return this.files.some((it) => it.ref.id === ref.id && this.isReferenced(it));
+  }
+
   /** Has only the declared fields. */
   shown(user: string, { room, table, value }: Item): Value | undefined {
     const { other: _, ...declared } = value;
@@ -203,7 +208,7 @@ export class Model {
 
   age(nowMs: number): void {
     for (const file of this.files)
-      if (!this.isUsed(file) && !isSurely(file, 'gone') && nowMs >= file.usedMs + UNUSED_MS)
+      if (!this.isSpared(file) && !isSurely(file, 'gone') && nowMs >= file.usedMs + UNUSED_MS)
         allow(file, 'pending');
   }
 
