@@ -776,6 +776,41 @@ describe('a copy goes before the next full review', () => {
     expect(bob.storage.bytes).toBe(0);
   });
 
+  /** Bob's page stands still between the last block of a download and its entry, as if it had been closed there. */
+  async function cacheHalfway() {
+    const file = await uploaded(10);
+    const { transact } = bob.storage;
+    let goOn;
+    const standing = new Promise((resolve) => (goOn = resolve));
+    vi.spyOn(bob.storage, 'transact').mockImplementation(async (mode, work) => {
+      const hadBytes = bob.storage.bytes > 0;
+      const result = await transact(mode, work);
+      if (!hadBytes && bob.storage.bytes > 0) await standing;
+      return result;
+    });
+    bob.show(file);
+    await server.pass(2);
+    expect(bob.storage.bytes).toBe(10);
+    return { file, goOn: goOn! as () => void };
+  }
+
+  it('also if a page has ended before the copy got its entry', async () => {
+    const { file } = await cacheHalfway();
+    server.statuses.set(file.key, 'gone');
+    hearRow(null);
+    await server.pass(20);
+    expect(bob.storage.bytes).toBe(0);
+  });
+
+  it('a page that was only suspended there reports no error', async () => {
+    const { goOn } = await cacheHalfway();
+    hearRow(null);
+    await server.pass(20);
+    goOn();
+    await server.pass(2);
+    expect([bob.storage.bytes, bob.errors]).toEqual([0, []]);
+  });
+
   it('if a change of its row takes it off the page', async () => {
     const file = await uploaded(10);
     const store = new FileStore(bob.room.presence.room, () => bob.files, file, 'show');

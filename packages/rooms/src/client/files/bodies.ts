@@ -8,15 +8,18 @@ import type { FilesContext } from './context.ts';
 import { fileError } from './failures.ts';
 import { OPEN_BODIES, blocksTableOf, type Entry, type RoomFile } from './format.ts';
 import type { BlobLike } from './ports.ts';
-import type { Space } from './space.ts';
+import { ABANDONED_BODY_MS, type Space } from './space.ts';
 
 export class BodyWriter {
   readonly #context: FilesContext;
   readonly #space: Space;
   readonly #body: string;
+  readonly #patienceMs: number;
   #blocks = 0;
 
-  constructor(context: FilesContext, space: Space) {
+  /** The body counts as abandoned if it gets no block for `patienceMs`. */
+  constructor(context: FilesContext, space: Space, patienceMs: number = ABANDONED_BODY_MS) {
+    this.#patienceMs = patienceMs;
     this.#context = context;
     this.#space = space;
     this.#body = newWriter(context.random);
@@ -29,7 +32,9 @@ export class BodyWriter {
     await this.#space.insist(() =>
       storage.transact('strict', async (transaction) => {
         await this.#assertIntact(transaction);
-        transaction.put(OPEN_BODIES, body, { body, writtenAtMs: clock.wallTimeMs() });
+        // An earlier time shortens the patience also in the tabs of earlier releases.
+        const writtenAtMs = clock.wallTimeMs() - ABANDONED_BODY_MS + this.#patienceMs;
+        transaction.put(OPEN_BODIES, body, { body, writtenAtMs });
         transaction.put(blocksTableOf(body), this.#blocks, block);
       }),
     );

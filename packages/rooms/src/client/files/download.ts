@@ -1,12 +1,16 @@
 /** Fetches and verifies one file. After a failure, the next attempt goes on at the byte that is missing. */
 import type { AbortSignalLike } from '@odradek/ports';
 import { BLOCK_BYTES, hashOfBlocks } from '../../files/identity.ts';
+import type { RoomError } from '../errors.ts';
 import { BodyWriter, blocksOf } from './bodies.ts';
 import type { FilesContext } from './context.ts';
 import { fileError, isFull, storageError, throwIfAborted } from './failures.ts';
 import type { RoomFile } from './format.ts';
 import type { BlobLike } from './ports.ts';
 import type { Space } from './space.ts';
+
+/** A file that need not be kept is stored from memory, block after block. This is shorter than the time until a review's second look. */
+const CACHING_PAUSE_MS_MAX = 10_000;
 
 export class Download {
   readonly #context: FilesContext;
@@ -26,7 +30,7 @@ export class Download {
     this.#space = space;
     this.#file = file;
     this.#isKept = isKept;
-    this.#writer = new BodyWriter(context, space);
+    this.#writer = new BodyWriter(context, space, isKept ? undefined : CACHING_PAUSE_MS_MAX);
   }
 
   /** Resolves with the verified parts, of which a kept file has none. After a `RoomError`, this download cannot go on. */
@@ -55,7 +59,8 @@ export class Download {
     } catch (error) {
       await this.#writer.abandon();
       if (this.#isKept) throw storageError(error, this.#file.room);
-      if (!isFull(error)) report(storageError(error, this.#file.room));
+      const wasTakenForAbandoned = (error as RoomError).errorName === 'StorageCleared';
+      if (!isFull(error) && !wasTakenForAbandoned) report(storageError(error, this.#file.room));
     }
   }
 

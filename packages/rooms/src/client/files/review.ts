@@ -180,6 +180,8 @@ export class Review {
     if (isAllDue) this.#allDueMs = Infinity;
     try {
       if (isAllDue) await this.#tidy();
+      // No entry tells whether such a body is of an erased file.
+      else if (this.#context.isLeading()) await this.#space.removeAbandonedBodies();
       const count = await this.#review(isAllDue ? 'all' : rooms, signal);
       if (count > 0) this.schedule();
       this.#restedMs = clock.monotonicMs() + (count && PAUSE_MS + count * PAUSE_MS_PER_FILE);

@@ -14,7 +14,7 @@ const FREED_BYTES_MIN = 8 * 2 ** 20;
 /** A browser takes a moment until it counts what was deleted. */
 export const FULL_PAUSES_MS: readonly number[] = [100, 200, 400, 800, 1600];
 /** A body that has got no block for so long has lost its writer. */
-const ABANDONED_BODY_MS = 10 * 60_000;
+export const ABANDONED_BODY_MS: number = 10 * 60_000;
 
 /** For a device that is too full to open its rooms. Resolves with whether anything was deleted. */
 export const evictAll = (storage: RoomStorage): Promise<boolean> =>
