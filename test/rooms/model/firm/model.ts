@@ -171,6 +171,18 @@ export function isAllowed(firm: Firm, change: Change, by: Person): boolean {
   return type !== 'set' || firm.orders.has(key) || !hasVisits;
 }
 
+/** Whether it writes the field of an order that the view reads, or takes the order away. */
+export const setsTechnician = (change: Change): boolean =>
+  change.type === 'update'
+    ? 'technician' in change.fields
+    : ['set', 'delete'].includes(change.type);
+
+/** The order whose technician the change leaves as it is, although that decides who sees the result. */
+export function orderReliedOn(change: Change): string | undefined {
+  if (change.type === 'visit') return change.value?.order;
+  return change.type === 'customer' || setsTechnician(change) ? undefined : change.key;
+}
+
 /** Returns false, and changes nothing, if it is refused. A technician's write keeps the hidden fields. */
 export function apply(firm: Firm, change: Change, by: Person): boolean {
   const { orders, used, audit } = firm;

@@ -16,8 +16,10 @@ import {
   apply,
   emptyFirm,
   isAllowed,
+  orderReliedOn,
   secretsOf,
   seenBy,
+  setsTechnician,
   type Change,
   type Person,
 } from './model.ts';
@@ -99,12 +101,17 @@ export class Site {
   /** In the model, they send their writes. */
   send(): void {
     this.show();
-    for (const { isOnline, outbox, person } of this.devices)
-      for (const { id, change } of isOnline ? outbox.splice(0) : [])
-        this.outcomes.model.set(
-          id,
-          isAllowed(this.firm, change, person) && this.apply(change, person),
-        );
+    for (const { isOnline, isEarlier, outbox, person } of this.devices) {
+      // These orders lack the technician that the page had shown (docs/reference/rooms-page.md#after-a-write-that-is-not-stored).
+      const unassigned = new Set<string | undefined>();
+      for (const { id, change } of isOnline ? outbox.splice(0) : []) {
+        const isSuperseded = !isEarlier && unassigned.has(orderReliedOn(change));
+        const isStored =
+          !isSuperseded && isAllowed(this.firm, change, person) && this.apply(change, person);
+        this.outcomes.model.set(id, isStored);
+        if (setsTechnician(change)) unassigned[isStored ? 'delete' : 'add'](change.key);
+      }
+    }
   }
 
   async settle(): Promise<void> {
