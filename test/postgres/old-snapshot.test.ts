@@ -38,6 +38,8 @@ it('reads no more blocks for a statement of a bridge after many rounds beside an
   const server = await startPostgres(await freePort(), false, [
     'shared_preload_libraries=pg_stat_statements',
     'pg_stat_statements.track=all',
+    // Its statistics would change the plans at a moment that the test does not choose.
+    'autovacuum=off',
   ]);
   onTestFinished(() => server[Symbol.asyncDispose]());
   const pool = poolOf(server.urlOf());
@@ -98,4 +100,42 @@ it('reads no more blocks for a statement of a bridge after many rounds beside an
   }
   expect(costly).toEqual([]);
   expect(await blocksOfPurge()).toBeLessThan(2 * usualPurge);
+});
+
+it('keeps the newest version of a cursor first in its index after a bridge has waited for the row', async () => {
+  await using server = await startPostgres(await freePort());
+  const pool = poolOf(server.urlOf());
+  const holder = new pg.Client(server.urlOf());
+  await holder.connect();
+  await using _clients = { [Symbol.asyncDispose]: () => Promise.all([pool.end(), holder.end()]) };
+  const db = postgres(pool);
+  await db.install();
+  await holder.query(`
+    create table steps_back (topic text);
+    create function note_step() returns trigger language plpgsql as $$ begin
+      insert into public.steps_back values (new.topic);
+      return null;
+    end $$;
+    create trigger note_step after update on odradek.cursors
+    for each row when (new.seen_at < old.seen_at) execute function note_step()`);
+  const rooms = { shop: { read: () => true } };
+  const app = defineApp({ topics: [news], authenticate: () => undefined, rooms });
+  await using broker = await startBroker({ app, port: 0, logger: quietLogger('shop') });
+  {
+    await using first = db.bridge(broker);
+    await first.caughtUp();
+  }
+
+  await holder.query('begin; select from odradek.cursors for update');
+  await using second = db.bridge(broker);
+  await expect
+    .poll(async () => (await pool.query('select from pg_locks where not granted')).rowCount, {
+      interval: 10,
+      timeout: 60_000,
+    })
+    .toBeGreaterThan(0);
+  await holder.query("select odradek.advance(log, topic, 0, '{}') from odradek.cursors; commit");
+  await second.caughtUp();
+
+  expect((await pool.query('select topic from steps_back')).rows).toEqual([]);
 });

@@ -3,7 +3,13 @@ import { WorkSlices } from '@odradek/ports';
 import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { REFUSE_COPY, REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
-import { changingCursors, cursorOf, cursorsOfLog, cursorsOfTopic } from '../schema/newest.ts';
+import {
+  MARK_AS_SEEN,
+  changingCursors,
+  cursorOf,
+  cursorsOfLog,
+  cursorsOfTopic,
+} from '../schema/newest.ts';
 import { reasonInSql, type Reason } from '../schema/reasons.ts';
 import { LOCALLY_ON_OWN_TABLES } from '../schema/settings.ts';
 import { NOW_MS } from '../tables/calls.ts';
@@ -162,7 +168,7 @@ export class Cursors {
     const lost = await this.sql.run<string[]>(
       bookkeeping(
         // This locks the cursors, so that none is given up between the next statements.
-        this.updating('seen_at = now()'),
+        this.updating(MARK_AS_SEEN),
         `select to_json(topic)::text as answer from ${this.rows} as it where keeps = 'nothing' and topic <> ''`,
         this.updating(
           `progress = coalesce(progress, '{}') || ${MARK_OF_MISSED}`,

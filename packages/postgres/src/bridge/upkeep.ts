@@ -1,6 +1,7 @@
 /** What each bridge does now and then, beside relaying. */
 import { literal } from '../pool.ts';
 import { install } from '../schema/install.ts';
+import { MARK_AS_SEEN } from '../schema/newest.ts';
 import { IS_LIMIT_DUE, PURGED } from '../schema/upkeep.ts';
 import { watchTables } from '../tables/watch.ts';
 import { IS_EARLIER_SECOND } from '../upgrade/second-schema.ts';
@@ -59,7 +60,7 @@ export class Upkeep {
   /** Resolves with whether there is more to do. */
   async #purge(cursors: Cursors): Promise<boolean> {
     const [hasMore, purged] = await cursors.sql.run<[boolean, string]>(
-      bookkeeping(cursors.updating('seen_at = now()')) +
+      bookkeeping(cursors.updating(MARK_AS_SEEN)) +
         bookkeeping(
           `set local ${PURGED} = ${literal(this.#purged)}`,
           'select odradek.purge()::text as answer',

@@ -9,6 +9,9 @@
 
 const NEWEST_FIRST = 'order by topic desc, log desc, seen_at desc limit 1';
 
+/** `now()` is the start of the transaction. After a wait for the row's lock, it would sort the row behind earlier versions. */
+export const MARK_AS_SEEN = 'seen_at = clock_timestamp()';
+
 /** The only row of `odradek.collector`, with its `tuple`. */
 export const COLLECTOR_ROW = `(
   select ctid as tuple, * from odradek.collector order by pg_snapshot_xmax(snapshot::pg_snapshot) desc limit 1
