@@ -40,25 +40,47 @@ export function toJson(value: Value): readonly [Json, Shape] {
 
 function typedToJson(typed: Typed): readonly [Json, Shape] | undefined {
   switch (typed.type) {
-    case 'list': {
-      const items = typed.items.map(toJson);
-      return [items.map(([json]) => json), items.map(([, shape]) => shape)];
-    }
-    case 'map': {
-      const names = new Set(typed.entries.flatMap(([key]) => (typeof key === 'string' ? key : [])));
-      if (names.size !== typed.entries.length) return undefined;
-      const entries = typed.entries.map(([key, item]) => [key as string, toJson(item)] as const);
-      return [
-        Object.fromEntries(entries.map(([name, [json]]) => [name, json])),
-        Object.fromEntries(entries.map(([name, [, shape]]) => [name, shape])),
-      ];
-    }
+    case 'list':
+      return listToJson(typed.items);
+    case 'map':
+      return mapToJson(typed.entries);
     case 'described':
     case 'encoded':
       return undefined;
     default:
       return [scalarToJson(typed.value), typed.type];
   }
+}
+
+function listToJson(items: readonly Value[]): readonly [Json, Shape] {
+  const jsons: Json[] = [];
+  const shapes: Shape[] = [];
+  for (const item of items) {
+    const converted = toJson(item);
+    jsons.push(converted[0]);
+    shapes.push(converted[1]);
+  }
+  return [jsons, shapes];
+}
+
+/** Undefined unless the keys are different strings. */
+function mapToJson(
+  entries: readonly (readonly [Value, Value])[],
+): readonly [Json, Shape] | undefined {
+  // Without a prototype, "__proto__" is a name like any other.
+  const jsons: Record<string, Json> = Object.create(null);
+  const shapes: Record<string, Shape> = Object.create(null);
+  for (const entry of entries) {
+    const key = entry[0];
+    if (typeof key !== 'string' || key in jsons) return undefined;
+    jsons[key] = null;
+  }
+  for (const entry of entries) {
+    const converted = toJson(entry[1]);
+    jsons[entry[0] as string] = converted[0];
+    shapes[entry[0] as string] = converted[1];
+  }
+  return [jsons, shapes];
 }
 
 /** A number that a JSON parser would change becomes a string. */

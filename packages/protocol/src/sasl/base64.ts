@@ -1,6 +1,6 @@
 /**
  * Encodes and decodes base64 with padding (RFC 4648). This package must not depend on functions of Node or browsers, so
- * it cannot use `btoa` and `atob`.
+ * it cannot use `btoa` and `atob`. Where an engine has the methods of ECMAScript 2026, they do the work.
  */
 import { utf8Decode } from '../bytes/utf8.ts';
 const ALPHABET = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
@@ -12,8 +12,13 @@ const VALUES = /*@__PURE__*/ Array.from({ length: 128 }, (_, code) =>
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 const PADDING = 0x3d;
 
+type MayEncode = Uint8Array & { toBase64?(): string };
+type MayDecode = Uint8ArrayConstructor & { fromBase64?(text: string): Uint8Array };
+
 /** Collects the signs as bytes, because a string that grows by single characters needs 32 bytes for each. */
 export function bytesToBase64(bytes: Uint8Array): string {
+  const text = (bytes as MayEncode).toBase64?.();
+  if (text !== undefined) return text;
   const signs = new Uint8Array(4 * Math.ceil(bytes.length / 3)).fill(PADDING);
   for (let at = 0, to = 0; at < bytes.length; at += 3, to += 4) {
     const bits = (bytes[at]! << 16) | ((bytes[at + 1] ?? 0) << 8) | (bytes[at + 2] ?? 0);
@@ -26,6 +31,8 @@ export function bytesToBase64(bytes: Uint8Array): string {
 /** Undefined for an invalid text. */
 export function base64ToBytes(text: string): Uint8Array | undefined {
   if (text.length % 4 !== 0 || !BASE64.test(text)) return undefined;
+  const decoded = (Uint8Array as MayDecode).fromBase64?.(text);
+  if (decoded !== undefined) return decoded;
   const signs = text.replace(/=+$/, '');
   const bytes = new Uint8Array(Math.floor((signs.length * 3) / 4));
   let bits = 0;
