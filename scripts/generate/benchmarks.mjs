@@ -115,8 +115,7 @@ npm run bench -- --peer kafka,nats,rabbitmq,zookeeper,socket.io,centrifugo,durab
   kill is acknowledged by all in-sync replicas.
 - **Start and memory.** The start lasts from the creation of the process until the first record is acknowledged, with an
   empty data folder. Kafka's folder is formatted beforehand. The memory is the resident size after 10 s without a client.
-  On Node 20, the row \`odradek\` has the code cache that an earlier broker has left. The first start after an
-  installation has none. The machine had \`NODE_EXTRA_CA_CERTS\` set, which delays every start of Node by the same time.
+  The machine had \`NODE_EXTRA_CA_CERTS\` set, which delays every start of Node by the same time.
   Without it, both Node servers start sooner, and Odradek's ratio is higher.
 - **Kafka's tools** are \`kafka-producer-perf-test\` and \`kafka-consumer-perf-test\`. A first run of each tool warms the
   broker up, and the first fifth of every later run is not counted. The tools share both cores with the
