@@ -34,7 +34,7 @@ export function createOtherRoomsSearch(services: Services): OtherRoomsSearch {
   };
 }
 
-/** It makes no request to the broker, because a file stays for `unusedFileMs` and is then looked for twice more. */
+/** A partition that is up to date makes no request to the broker, because a file stays for `unusedFileMs` and is then looked for twice more. */
 async function referencesIn(
   { logs }: Services,
   { room: own, ids, ...place }: InPartition & SomeFiles,
@@ -42,7 +42,7 @@ async function referencesIn(
   const { partition } = logs.logAt(place);
   const known: [string, string][] = [];
   const found: [string, string][] = [];
-  await partition.whenUpToDate();
+  if (!partition.isUpToDate) await partition.sync();
   for (const id of ids)
     await partition.ask(({ files }) => files!.roomsOf(id, (room) => known.push([id, room])));
   for (const [id, room] of known)

@@ -58,12 +58,15 @@ export class Sweeper {
     const { room } = files[0]!;
     const uses = await this.#lastUses({ room, ids: files.map(({ id }) => id) });
     // The search asks all partitions, so it leaves out the files that only go on waiting.
+    const areOver = files.map((it, at) => this.#isOver(it, uses[at]!));
     const due = files.filter(
-      (it, at) => uses[at] !== 'now' && (it.unusedMs === undefined || this.#isOver(it, uses[at]!)),
+      (it, at) => uses[at] !== 'now' && (it.unusedMs === undefined || areOver[at]),
     );
     const usedElsewhere = await this.#searchOtherRooms({ room, ids: due.map(({ id }) => id) });
-    for (const [at, file] of files.entries())
-      await this.#judge(file, usedElsewhere.has(file.id) ? 'now' : uses[at]!).catch(goOnIfFull);
+    for (const [at, file] of files.entries()) {
+      const isUnused = uses[at] !== 'now' && !usedElsewhere.has(file.id);
+      await this.#judge(file, isUnused, isUnused && areOver[at]!).catch(goOnIfFull);
+    }
   }
 
   /** The mark 'gone' stays for ever, because a device can return with its copy after any time. */
@@ -72,12 +75,11 @@ export class Sweeper {
     if (unusedMs !== undefined) await this.#contents.markUnused(room, id, undefined);
   }
 
-  async #judge(file: StoredFile, use: LastUse): Promise<void> {
+  /** `isOver` is from before the search, because a file whose time has run out since was not looked for. */
+  async #judge(file: StoredFile, isUnused: boolean, isOver: boolean): Promise<void> {
     const contents = this.#contents;
     const { room, id } = file;
-    const isUnused = use !== 'now';
     const isMarked = file.unusedMs !== undefined;
-    const isOver = this.#isOver(file, use);
     if (file.isRetired && !isOver) await contents.reinstate(room, id);
     else if (file.status === 'pending' && !isUnused) await this.#recover(file);
     if (isUnused !== isMarked) {
