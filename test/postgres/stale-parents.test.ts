@@ -8,6 +8,8 @@ import { childOf, defineApp, table, topic } from '@odradek/rooms/strict';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { backUpBroker, restoreBroker } from '../../packages/node/src/backup.ts';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { POSITIONS_PER_SECOND } from '../../packages/postgres/src/schema/collector.ts';
+import { tellsOfMissedChanges } from '../../packages/postgres/src/schema/reasons.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import {
@@ -334,6 +336,10 @@ it('lets a running bridge deliver a change before new options would drop it', as
     deployed = db.syncTable('notes', { topic: notes, room: 'site', value });
     return until(isWaiting);
   });
+  // So the change counts as recent, however slow the machine is.
+  await pool.query(
+    `select setval('odradek.positions', nextval('odradek.positions') + 600 * ${POSITIONS_PER_SECOND})`,
+  );
   await pool.query(HIDE);
   await until(() => deployed !== undefined);
   await deployed;
@@ -404,6 +410,21 @@ describe('a deploy while no bridge runs', () => {
     const { seen, shown } = await deploy(HIDINGS[name]!);
     await until(async () => (await shown()) === '');
     expect(seen.join()).not.toContain('secret');
+  });
+
+  it('does not wait for a change that a killed bridge has left long ago', async () => {
+    const { pool, db, bridge } = await start();
+    await bridge().stop();
+    await pool.query(HIDE);
+    await pool.query(COLLECT);
+    // Whoever sleeps now finds this function first, and fails.
+    await pool.query(`
+      update odradek.cursors set holder = 'bridge-killed', position = 0;
+      update odradek.outbox set position = position - 60 * ${POSITIONS_PER_SECOND};
+      create function public.pg_sleep(numeric) returns void language plpgsql as $$ begin raise 'it has slept'; end $$`);
+    await pool.query(await db.sql.syncTable('notes', NEW_NOTES));
+    const { rows } = await pool.query("select reason from odradek.topics where topic = 'orders'");
+    expect(tellsOfMissedChanges(rows[0].reason)).toBe(true);
   });
 
   it('keeps the need for a repair in a schema that an earlier release has installed', async () => {

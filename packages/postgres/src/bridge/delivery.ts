@@ -1,6 +1,7 @@
 /** The changes of one step: validated, sorted into their rooms, and written. */
 import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import type { Effect, OutsideChange } from '@odradek/rooms/bridges';
+import { POSITIONS_PER_SECOND } from '../schema/collector.ts';
 import { reasonInSql } from '../schema/reasons.ts';
 import { bookkeeping, inTurn, json, texts } from './connection.ts';
 import type { Cursors, StoredWitness } from './cursors.ts';
@@ -215,7 +216,7 @@ export class Delivery {
     const { sql, port } = this.#cursors;
     const [wasBehind] = await sql.run<[boolean?]>(
       inTurn(
-        `select (${position} > extract(epoch from clock_timestamp()) * 100000)::text as answer, setval('odradek.positions', ${position}),
+        `select (${position} > extract(epoch from clock_timestamp()) * ${POSITIONS_PER_SECOND})::text as answer, setval('odradek.positions', ${position}),
            (select count(odradek.request_reconciliation(topic, ${reasonInSql('the log was ahead of Postgres')})) from odradek.topics)
          where pg_sequence_last_value('odradek.positions') < ${position}`,
       ),

@@ -8,6 +8,9 @@ const IDS_AT_ONCE = 2000;
 /** All other changes wait meanwhile. */
 const ROUND_MAX = '30 seconds';
 
+/** A full round takes its first position from the clock. */
+export const POSITIONS_PER_SECOND = 100_000;
+
 const NEW_NOTES = `
 create or replace function odradek.incarnation() returns text language sql stable
 return concat_ws(' ', extract(epoch from pg_postmaster_start_time()), current_database(), 'odradek.notes'::regclass::oid);
@@ -153,7 +156,7 @@ begin
     perform odradek.request_reconciliation(topic, ${reasonInSql('Postgres was restarted or restored')}) from odradek.topics;
   end if;
   -- With the clock, positions also increase after a restore.
-  first := greatest(nextval('odradek.positions'), (extract(epoch from clock_timestamp()) * 100000)::bigint);
+  first := greatest(nextval('odradek.positions'), (extract(epoch from clock_timestamp()) * ${POSITIONS_PER_SECOND})::bigint);
   select array_agg(tag), min(noted_at) into tags, oldest
   from (select tag, min(noted_at) as noted_at from odradek.new_notes() group by tag) as it;
 

@@ -1,5 +1,6 @@
 /** Reads and writes a row of `odradek.audiences`. */
 import { literal, type Queryable } from '../pool.ts';
+import { POSITIONS_PER_SECOND } from '../schema/collector.ts';
 import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
 import { kindOf, markedIf, type Reason } from '../schema/reasons.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
@@ -68,17 +69,21 @@ export const droppingRowsOf = (topic: string): string =>
   `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
 
 /** An SQL condition: `droppingRowsOf` would take a change that a log has yet to get. */
-export const hasUndeliveredRows = (topic: string, ofCursor = 'true'): string => `exists (
+export const hasUndeliveredRows = (topic: string, condition = 'true'): string => `exists (
   select from odradek.cursors join odradek.outbox using (topic)
-  where topic = ${literal(topic)} and keeps = 'all' and ${ofCursor} and is_of_table and outbox.position > cursors.position)`;
+  where topic = ${literal(topic)} and keeps = 'all' and ${condition} and is_of_table and outbox.position > cursors.position)`;
+
+/** An SQL condition on a row of the outbox. Its position tells about when it was collected. */
+const IS_OVERDUE = `outbox.position < (extract(epoch from clock_timestamp()) - ${DELIVERY_MS_MAX / 1000}) * ${POSITIONS_PER_SECOND}`;
 
 /**
  * PL/pgSQL for who holds `odradek.turn`, so that nothing more is collected. In a busy app some change is nearly always on its way,
- * and to drop it would make rooms with `childOf` wait for the reconciliation.
+ * and to drop it would make rooms with `childOf` wait for the reconciliation. It does not wait for a log that is stuck, as behind a
+ * killed bridge: the caller may hold locks of the app's tables, and may try many times.
  */
 export const awaitingDelivery = (topic: string): string => `
   for attempt in 1..${DELIVERY_MS_MAX / DELIVERY_STEP_MS} loop
-    exit when not ${hasUndeliveredRows(topic, 'holder is not null')};
+    exit when not ${hasUndeliveredRows(topic, 'holder is not null')} or ${hasUndeliveredRows(topic, IS_OVERDUE)};
     perform pg_sleep(${DELIVERY_STEP_MS / 1000});
   end loop;`;
 
