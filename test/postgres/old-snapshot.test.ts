@@ -103,11 +103,12 @@ it('reads no more blocks for a statement of a bridge after many rounds beside an
 });
 
 it('keeps the newest version of a cursor first in its index after a bridge has waited for the row', async () => {
-  await using server = await startPostgres(await freePort());
+  const server = await startPostgres(await freePort());
+  onTestFinished(() => server[Symbol.asyncDispose]());
   const pool = poolOf(server.urlOf());
   const holder = new pg.Client(server.urlOf());
   await holder.connect();
-  await using _clients = { [Symbol.asyncDispose]: () => Promise.all([pool.end(), holder.end()]) };
+  onTestFinished(async () => void (await Promise.all([pool.end(), holder.end()])));
   const db = postgres(pool);
   await db.install();
   await holder.query(`

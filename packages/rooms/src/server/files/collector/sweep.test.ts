@@ -20,9 +20,9 @@ function sweeperOf(files: Partial<StoredFile>[], other: object, wallTimeMs: () =
     async *list() {
       for (const file of files) yield { room: 'a', status: 'pending', modifiedMs: 0, ...file };
     },
-    erase: vi.fn(async () => {}),
-    markUnused: vi.fn(async () => {}),
-    retire: vi.fn(async () => ({ canWait: true })),
+    erase: vi.fn<() => Promise<void>>(async () => {}),
+    markUnused: vi.fn<() => Promise<void>>(async () => {}),
+    retire: vi.fn<() => Promise<object>>(async () => ({ canWait: true })),
     isGone: async () => false,
   };
   const services = {
