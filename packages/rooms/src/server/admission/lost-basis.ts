@@ -23,6 +23,7 @@ import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Place } from './orphans.ts';
 import { whyPremiseFailed, type Relying } from './premises.ts';
 import type { Prover } from './proofs.ts';
+import { whyParentReplaced, type ChildSender } from './replaced-parents.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
 import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -51,7 +52,7 @@ const ROW_CHANGED: Refused = {
 };
 
 export interface Based {
-  readonly sender: Prover & Relying;
+  readonly sender: Prover & Relying & ChildSender;
   readonly partition: FollowedPartition;
   readonly plan: WritePlan;
   readonly write: SentWrite;
@@ -109,7 +110,10 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   if ('reason' in verdict) return verdict;
   // A missing ancestor is not among the rows.
   const keys = [...[...touched.rows, ...written].map(({ key }) => key!), ...touched.ancestors];
-  const failure = await whyPremiseFailed(sender, partition, write, keys);
+  const shown = seen === 'unreadable' ? undefined : seen;
+  const failure =
+    (await whyPremiseFailed(sender, partition, write, keys)) ??
+    (await whyParentReplaced(sender, partition, write, shown, touched));
   if (failure !== undefined) return failure;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
   if ('headers' in verdict) return { ...verdict, headers: [...verdict.headers, proof] };

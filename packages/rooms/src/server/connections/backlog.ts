@@ -140,10 +140,15 @@ export class Backlog {
     return this.#judge(key)?.then((isUndone) => (isUndone ? this.#whenRepairable() : undefined));
   }
 
+  /** Whether a write that arrives now may have been pending when the page connected. It holds for pages of any release. */
+  mayInclude(write: Pick<Member, 'isRepeated'>): boolean {
+    return write.isRepeated || !this.#isOver;
+  }
+
   /** Takes each write as it arrives. */
   add(write: Member): void {
     // Later releases name their defaults.
-    if (write.defaults !== undefined || (!write.isRepeated && this.#isOver)) return;
+    if (write.defaults !== undefined || !this.mayInclude(write)) return;
     if (this.#refused?.delete(contentOf(write))) return;
     (this.#unanswered ??= new Map()).set(write, this.#services.clock.monotonicMs());
     this.#unansweredBytes += write.bytes;

@@ -89,6 +89,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   declare readonly provenance: string | undefined;
   /** Only a new write of a lost event gets the property. */
   declare readonly formerEvent: FormerEvent | undefined;
+  /** Only a write under a view that may have waited for a connection gets the property. */
+  declare readonly mayHaveWaited: true | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -154,6 +156,8 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.who = account.id;
     this.#owner = owner;
     this.#plan = plan!;
+    if (plan?.topicHasViews && (this.isRepeated || owner.backlog?.mayInclude(this)))
+      this.mayHaveWaited = true;
     if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
       [this.origin, this.provenance] = splitProvenance(this.origin);
     else if (!acceptedMs && typeof this.origin === 'string' && namesFormerEvent(this.origin)) {

@@ -17,6 +17,7 @@ import {
   undoneWritesKeyOf,
   type LogRecord,
 } from './log-record.ts';
+import { noteReuse } from './reused-keys.ts';
 import {
   ERASED_VERSION,
   resentTimeKeyOfRow,
@@ -54,7 +55,8 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
       if (isRemembered && record.value === null && replaced === undefined)
         rememberDeletedEvent(state.writes, record);
-      if (state.files) applyFiles(state, record, replaced);
+      if (record.value !== null && replaced?.isTombstone) noteReuse(state.writes, record);
+      if (state.files) applyFiles(state, record, replaced?.offset);
       addContent(state, record);
     }
   } catch (error) {

@@ -56,6 +56,11 @@ export interface SomeRows {
   readonly isAll: boolean;
 }
 
+export interface Replaced {
+  readonly offset: number;
+  readonly isTombstone: boolean;
+}
+
 /** Without `to` it has no end. */
 interface RangeOfKeys {
   readonly from: string;
@@ -96,8 +101,7 @@ export class Rows {
     this.#history = history;
   }
 
-  /** Returns the offset of the row or tombstone that it replaces. */
-  put(name: string, row: StoredRow, bytes: number): number | undefined {
+  put(name: string, row: StoredRow, bytes: number): Replaced | undefined {
     const { table, hashes, clock } = this.#shared;
     const { key, offset, timestampMs, author, value } = row.record;
     let room = this.#rooms.getOrCreate(name, offset);
@@ -120,7 +124,7 @@ export class Rows {
     table.insert(recordKeyOf(room.key, place), row.encoded, encodeNotes(row));
     this.#rooms.put(name, this.#counted(room, place, 1, offset));
     if (isFollowed) this.#changed(name, room.key, before, row);
-    return earlier?.[0];
+    return earlier && { offset: earlier[0], isTombstone: earlier[3] === 0 };
   }
 
   /** Undefined unless a present row of the room has this offset. */

@@ -1,0 +1,51 @@
+/**
+ * Notes the last row that has taken the key of a deleted one. The log cannot tell that for long, because compaction and
+ * erasures remove the deletion.
+ */
+import type { RoomStore } from '../../store/state/room-store.ts';
+import type { LogRecord } from './log-record.ts';
+
+export interface Reuse {
+  /** Of the new row's first version. */
+  readonly offset: number;
+  readonly acceptedMs: number;
+  /** Whether the user in question has written that version. */
+  readonly isOwn: boolean;
+}
+
+/** The store's writes have a number for each of these sequences. The next reuse replaces it. */
+const OFFSET = 0;
+const ACCEPTED_MS = 1;
+
+/** A Kafka program can give a record any time, but the store cannot hold every number. */
+const TIME_MAX = 2 ** 48;
+
+/** No page's writer has such a key. */
+const reuseKeyOf = (...names: readonly (string | null)[]): string => `\n+${JSON.stringify(names)}`;
+
+export function noteReuse(writes: RoomStore['writes'], row: LogRecord): void {
+  const { room, key, author, offset } = row;
+  const acceptedMs = Math.min(Math.max(Math.floor(row.acceptedMs), 0), TIME_MAX);
+  writes.add(room, reuseKeyOf(key), OFFSET, offset);
+  writes.add(room, reuseKeyOf(key), ACCEPTED_MS, acceptedMs);
+  if (author !== null) writes.add(room, reuseKeyOf(key, author), OFFSET, offset);
+}
+
+/** Undefined if the key has not been reused since the room was last deleted. */
+export function lastReuseOf(
+  { writes, rooms }: RoomStore,
+  { room, key }: LogRecord,
+  user: string,
+): Reuse | undefined {
+  const numberAt = (name: string, sequence: number): number => {
+    const found = writes.find(room, name, sequence);
+    return typeof found === 'object' ? found.offset : -1;
+  };
+  const offset = numberAt(reuseKeyOf(key), OFFSET);
+  if (offset <= rooms.get(room).deletedAt) return undefined;
+  return {
+    offset,
+    acceptedMs: numberAt(reuseKeyOf(key), ACCEPTED_MS),
+    isOwn: numberAt(reuseKeyOf(key, user), OFFSET) === offset,
+  };
+}

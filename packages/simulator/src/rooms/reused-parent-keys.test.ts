@@ -1,0 +1,265 @@
+/** Tests a pending or lost child whose parent was deleted meanwhile, and whose parent's key has gone to a new row. */
+import { defineApp } from '@odradek/rooms/app';
+import type { RefusedWrite } from '@odradek/rooms/client';
+import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
+import { describe, expect, it } from 'vitest';
+import { ClientPage, backUp, startBoard, watched, whileStopped } from '../testing/rooms.ts';
+
+type Row = Record<string, string | boolean>;
+
+const PRIVATE = { key: 'a', value: { isPrivate: true } };
+const PUBLIC = { key: 'a', value: {} };
+const DELETED = { key: 'a', value: null };
+const NOTE = { key: 'note', value: { of: 'a', text: 'secret' } };
+/** Much shorter than a write waits for a lost one. */
+const SOON_MS = 15_000;
+const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
+const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+const replies = table<Row>(tasks, 'replies', { indexes: { byNote: ['of'] } });
+const annotate = mutation('annotate', {
+  topic: tasks,
+  run: (tx) => tx.table(notes).set(NOTE.key, NOTE.value),
+});
+const app = defineApp({
+  topics: { tasks, notes, replies },
+  authenticate: (_, { token }) => ({ id: token! }),
+  rooms: {
+    firm: {
+      read: () => true,
+      write: { tasks: () => true, notes: () => true, replies: () => true },
+      mutations: [annotate],
+      view: {
+        tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
+        notes: childOf(tasks, 'of'),
+        replies: childOf(notes, 'of'),
+      },
+    },
+  },
+});
+
+const REFUSED = { shownToCat: 0, refusals: ['Superseded'], pending: 0 };
+const STORED = { shownToCat: 1, refusals: [], pending: 0 };
+
+/** Ann has made a task that is hidden from Cat. Sam's tab shows it, unless `showsTasks` is false. */
+async function start({ showsTasks = true } = {}) {
+  const world = await startBoard(app);
+  const pages = ['ann', 'cat', 'sam'].map((name) => new ClientPage(world, name));
+  const fronts = pages.map((page) => page.front());
+  const [ann, cat, sam] = fronts.map((front) => front.room('firm'));
+  const front = fronts[2]!;
+  const refused: RefusedWrite[] = [];
+  front.onRefused((write) => refused.push(write));
+  if (showsTasks) watched(sam!.rows(tasks));
+  watched(sam!.rows(notes));
+  for (const page of pages) await page.lead();
+  const server = () => world.servers[0]!.server!;
+
+  /** Waits until the server has answered all writes of the pages that are online. */
+  async function settle(write: Promise<unknown>): Promise<void> {
+    await world.result(write);
+    await world.wait(5000);
+  }
+
+  await settle(ann!.publish(tasks, PRIVATE));
+  // A tab has a position only once it has shown a row.
+  await settle(ann!.publish(tasks, { ...PRIVATE, key: 'b' }));
+  await settle(ann!.publish(notes, { key: 'old', value: { of: 'b' } }));
+  return {
+    world,
+    ann: ann!,
+    cat: cat!,
+    sam: sam!,
+    annsPage: pages[0]!,
+    samsPage: pages[2]!,
+    refused,
+    server,
+    settle,
+    async reuseKey(): Promise<void> {
+      await settle(ann!.publish(tasks, DELETED));
+      await settle(cat!.publish(tasks, PUBLIC));
+    },
+    async comeBack(child: typeof notes = notes) {
+      pages[2]!.setOffline(false);
+      await world.wait(SOON_MS);
+      const room = server().room('firm');
+      const shown = await world.result(room.read(child, { user: { id: 'cat' } }));
+      return {
+        shownToCat: shown.length,
+        refusals: refused.map(({ errorName }) => errorName),
+        pending: front.getSnapshot().pending,
+      };
+    },
+  };
+}
+
+type Stage = Awaited<ReturnType<typeof start>>;
+
+/** Afterwards Sam is offline, and the log lacks the write. */
+async function withhold(
+  state: string,
+  { world, samsPage, settle }: Stage,
+  write: () => Promise<unknown>,
+): Promise<void> {
+  const restore = state === 'lost' ? await backUp(world) : undefined;
+  if (restore) await world.wait(SOON_MS);
+  else samsPage.setOffline(true);
+  await settle(write());
+  samsPage.setOffline(true);
+  await restore?.();
+  await world.wait(SOON_MS);
+}
+
+describe.each(['pending', 'lost'])('a %s child', (state) => {
+  describe.each(['write', 'call'])('of a %s', (kind) => {
+    const writeNote = ({ sam }: Stage): Promise<unknown> =>
+      kind === 'call' ? sam.mutate(annotate) : sam.publish(notes, NOTE);
+
+    async function startWithNote(options?: Parameters<typeof start>[0]): Promise<Stage> {
+      const stage = await start(options);
+      await withhold(state, stage, () => writeNote(stage));
+      return stage;
+    }
+
+    it.each([true, false])(
+      "is refused under another user's new row; the tab shows parents: %s",
+      async (showsTasks) => {
+        const { reuseKey, comeBack, refused } = await startWithNote({ showsTasks });
+        await reuseKey();
+        expect(await comeBack()).toEqual(REFUSED);
+        expect(refused[0]!.reason).toContain('a new row has its key');
+      },
+    );
+
+    it('is refused if the new row has changed since, and the store was built again', async () => {
+      const { world, cat, settle, reuseKey, comeBack } = await startWithNote();
+      await reuseKey();
+      await settle(cat.update(tasks, 'a', { title: 'later' }));
+      await whileStopped(world, async () => world.servers[0]!.store.lose());
+      expect(await comeBack()).toEqual(REFUSED);
+    });
+
+    it('is refused if an erasure has deleted its parent', async () => {
+      const { cat, server, settle, comeBack } = await startWithNote();
+      const rows = { tasks: 'erase', 'tasks/notes': 'keep', 'tasks/replies': 'keep' } as const;
+      await settle(server().eraseAuthor('ann', { rows }));
+      await settle(cat.publish(tasks, PUBLIC));
+      expect(await comeBack()).toEqual(REFUSED);
+    });
+
+    it('is refused if its parent was deleted with the room', async () => {
+      const { cat, server, settle, comeBack } = await startWithNote();
+      await settle(server().room('firm').delete());
+      await settle(cat.publish(tasks, PUBLIC));
+      expect(await comeBack()).toMatchObject({ shownToCat: 0, pending: 0 });
+    });
+
+    it('is refused if its user has changed the new row in front of it', async () => {
+      const stage = await start();
+      await withhold(state, stage, async () => {
+        await stage.sam.update(tasks, 'a', { title: 'mine' });
+        await writeNote(stage);
+      });
+      await stage.reuseKey();
+      stage.samsPage.setOffline(false);
+      await stage.world.wait(90_000);
+      expect(await stage.comeBack()).toMatchObject({ shownToCat: 0, pending: 0 });
+    });
+
+    it('is stored by resend()', async () => {
+      const { reuseKey, comeBack, refused, settle } = await startWithNote();
+      await reuseKey();
+      await comeBack();
+      await settle(refused.pop()!.resend());
+      expect(await comeBack()).toEqual(STORED);
+    });
+
+    it('follows a change of its parent to another audience', async () => {
+      const { ann, settle, comeBack } = await startWithNote();
+      await settle(ann.publish(tasks, PUBLIC));
+      expect(await comeBack()).toEqual(STORED);
+    });
+
+    it('is stored if the key was reused before it was made', async () => {
+      const stage = await start();
+      await stage.reuseKey();
+      await withhold(state, stage, () => writeNote(stage));
+      await stage.settle(stage.cat.update(tasks, 'a', { title: 'later' }));
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+
+    it("is stored under its user's own new row after the room was deleted", async () => {
+      const stage = await start();
+      await stage.settle(stage.server().room('firm').delete());
+      await withhold(state, stage, async () => {
+        await stage.sam.publish(tasks, PUBLIC);
+        await writeNote(stage);
+      });
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+
+    it("is stored behind its user's own deletion and new row", async () => {
+      const stage = await start();
+      await withhold(state, stage, async () => {
+        await stage.sam.publish(tasks, DELETED);
+        await stage.sam.publish(tasks, PUBLIC);
+        await writeNote(stage);
+      });
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+  });
+
+  it('is refused if the key of its grandparent is reused', async () => {
+    const stage = await start();
+    const { ann, sam, server, settle, comeBack } = stage;
+    await settle(ann.publish(notes, NOTE));
+    await withhold(state, stage, () => sam.publish(replies, { key: 'r', value: { of: 'note' } }));
+    await settle(ann.publish(tasks, DELETED));
+    // No user may take a key that still has children.
+    await settle(server().room('firm').publish(tasks, PUBLIC));
+    expect(await comeBack(replies)).toEqual(REFUSED);
+  });
+
+  it('is refused if its parent was lost too, and has returned at an earlier offset', async () => {
+    const { world, ann, sam, annsPage, samsPage, server, settle, reuseKey, comeBack } =
+      await start();
+    const restore = await backUp(world);
+    await world.wait(SOON_MS);
+    for (let count = 0; count < 20; count++)
+      await world.result(server().room('firm').publish(tasks, { key: 'other', value: {} }));
+    await settle(ann.update(tasks, 'a', { title: 'lost' }));
+    samsPage.setOffline(state === 'pending');
+    await settle(sam.publish(notes, NOTE));
+    for (const page of [annsPage, samsPage]) page.setOffline(true);
+    await restore();
+    annsPage.setOffline(false);
+    await world.wait(SOON_MS);
+    await reuseKey();
+    expect(await comeBack()).toEqual(REFUSED);
+  });
+});
+
+it('stores the child of a connected tab that has not shown the reuse of the key', async () => {
+  const { sam, settle, reuseKey, comeBack } = await start({ showsTasks: false });
+  await reuseKey();
+  await settle(sam.publish(notes, NOTE));
+  expect(await comeBack()).toEqual(STORED);
+});
+
+it('stores the child of a connected tab that has not shown the new rows of a deleted room', async () => {
+  const { cat, sam, server, settle, comeBack } = await start({ showsTasks: false });
+  await settle(server().room('firm').delete());
+  await settle(cat.publish(tasks, PUBLIC));
+  await settle(sam.publish(notes, NOTE));
+  expect(await comeBack()).toEqual(STORED);
+});
+
+it("refuses a child if its user has reused the parent's key, and another user has done so since", async () => {
+  const { world, ann, cat, sam, samsPage, settle, comeBack } = await start();
+  await settle(ann.publish(tasks, DELETED));
+  await settle(sam.publish(tasks, PRIVATE));
+  samsPage.setOffline(true);
+  await world.result(sam.publish(notes, NOTE));
+  await settle(ann.publish(tasks, DELETED));
+  await settle(cat.publish(tasks, PUBLIC));
+  expect(await comeBack()).toEqual(REFUSED);
+});
