@@ -1,6 +1,6 @@
 // Stores data in a format that the given checkout was the first to write. first-data.test.ts opens it.
 //
-//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|borrowed-drafts|call-order|cancelled|dead-letters|device-files|drafts|dropped-call|dropped-change|earlier-writes|early-edits|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|former-event|gaps|handler-ids|hidden-default|high-time|hold|identities|indexes|integers|jms|journal|kept-writes|known-loss|landmarks|last-cancel|last-key|last-receipts|last-undone|leaps|left-premises|left-range|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|noted-proof|operator-edits|own-app|page-build|parents-hold|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|premises|previous|provenance|query-client|read-markers|readers-hold|relations|relied-writes|repeated-events|resent-attempt|resent-call|resent-count|restores|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|spare-copy|stored-answers|streams|succession|takeover|taking-back|token-claims|token-strict|totals|unadopted|undone-lanes|unfinished|unseen-premises|unsent-defaults|unsigned|users|versions|watches|withdrawn-span|word-blocks|words|write-only CHECKOUT FILE
+//   node test/compatibility/make-first-data.mjs aborted-deploy|actor-calls|actor-starts|actors|amqp|amqp-hosts|amqp-terms|answer-source|answers|backup|borrowed|borrowed-drafts|call-order|cancelled|dead-letters|device-files|drafts|dropped-call|dropped-change|earlier-writes|early-edits|erased-in-place|erased-rows|erasure|erasure-times|file-checksums|file-claims|file-index|file-orphans|file-removals|file-reserve|file-storage|file-withheld|folder-address|former-app|former-event|gaps|handler-ids|hidden-default|high-time|hold|identities|indexes|integers|jms|journal|kept-writes|known-loss|landmarks|last-cancel|last-key|last-receipts|last-undone|leaps|left-premises|left-range|listed-files|long-index|long-lists|long-texts|losses|lost-files|lost-published|made-at|missed-writes|mutations|noted-proof|operator-edits|own-app|page-build|parents-hold|paths|peer-talk|postgres|postgres-bridge|postgres-staff|postponed-files|premises|previous|provenance|query-client|read-markers|readers-hold|relations|relied-writes|repeated-events|resent-attempt|resent-call|resent-count|restores|reused-keys|reviewed|room-index|room-state|room-topics|rooms|rooms-client|rooms-in-page|rooms-server|running-notes|searched-rows|servers|shown-proof|sieves|sqlite-blocks|spare-copy|stored-answers|streams|succession|takeover|taking-back|token-claims|token-strict|totals|unadopted|undone-lanes|unfinished|unseen-premises|unsent-defaults|unsigned|users|versions|watches|withdrawn-span|word-blocks|words|write-only CHECKOUT FILE
 //
 // CHECKOUT must already be built. A maker uses the modules of its own commit, which later ones may lack.
 import { execFileSync, spawn } from 'node:child_process';
@@ -23,6 +23,7 @@ import {
 import { makeDeviceFiles } from './device-files/make.mjs';
 import { bundled, commandOf, fillBrowser, startBroker, takeFiles } from './earlier-version.mjs';
 import { makeHighTime } from './high-time/make.mjs';
+import { makeReusedKeys } from './reused-keys/make.mjs';
 import { makeIndexes } from './indexes/make.mjs';
 import { issueMakers } from './issues/make.mjs';
 import { makeLongTexts, makeQueryClient } from './long-texts/make.mjs';
@@ -611,6 +612,7 @@ const MAKERS = {
   'file-reserve': () => makeFileReserve(writeProgram),
   'room-state': () => makeRoomState(writeProgram),
   'high-time': () => makeHighTime(writeProgram),
+  'reused-keys': () => makeReusedKeys(writeProgram),
   'answer-source': () => makeAnswerSource(writeProgram),
   paths: () => makePaths(writeProgram),
   'long-lists': () => makeLongLists(writeProgram),
