@@ -62,6 +62,7 @@ async function run(
   seed: number,
   isShared = IS_SHARED,
   wanted = process.env['TEST_ENGINE'],
+  knownRefusals: ReadonlySet<number> = new Set(),
 ): Promise<void> {
   const operations = isShared ? SHARED_OPERATIONS : OPERATIONS;
   const names = Object.entries(operations).flatMap(([name, [weight]]) =>
@@ -79,6 +80,7 @@ async function run(
     earlier,
     isShared,
   );
+  site.knownRefusals = knownRefusals;
   const { world, devices, outcomes } = site;
   const lines: string[] = [];
   try {
@@ -99,6 +101,8 @@ async function run(
       lines.push(`${line}: ${JSON.stringify(done)}`);
       add(name);
       await site.settle();
+      if ([...site.refusedForReuse].some((it) => !knownRefusals.has(it)))
+        return run(seed, isShared, wanted, new Set([...knownRefusals, ...site.refusedForReuse]));
       expect(world.violation).toBeUndefined();
       expect(outcomes.product).toEqual(outcomes.model);
       for (const each of devices)

@@ -131,9 +131,11 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
       if (device.isInDoubt || mayBeSuperseded(device, change)) return undefined;
       device.outbox.push({ id, change });
       site.send();
-      void (await site.world.result(write(device, change)))
-        .settled()
-        .then(({ state }) => site.outcomes.product.set(id, state === 'sent'));
+      void (await site.world.result(write(device, change))).settled().then((outcome) => {
+        site.outcomes.product.set(id, outcome.state === 'sent');
+        if (outcome.state !== 'sent' && outcome.reason.includes('a new row has its key'))
+          site.refusedForReuse.add(id);
+      });
       return change;
     },
   ],

@@ -39,6 +39,13 @@ export class Site {
   /** Whether each write of a page is accepted, by its step. */
   readonly outcomes = { model: new Map<number, boolean>(), product: new Map<number, boolean>() };
 
+  /** The steps whose writes the product has refused because a key had gone to a new row. */
+  readonly refusedForReuse = new Set<number>();
+  /** Whether it does so depends on what the tab has shown. So the model takes that from an earlier run, if the key was reused. */
+  knownRefusals: ReadonlySet<number> = new Set();
+  readonly #createdKeys = new Set<string>();
+  readonly #reusedKeys = new Set<string>();
+
   constructor(
     seed: number,
     random: SeededRandom,
@@ -82,7 +89,12 @@ export class Site {
 
   /** In the model. */
   apply(change: Change, by: Person): boolean {
+    const { orders, customers, visits } = this.firm;
+    const exists = (): boolean => [orders, customers, visits].some((rows) => rows.has(change.key));
+    const existed = exists();
     const isAccepted = apply(this.firm, change, by);
+    if (!existed && exists())
+      (this.#createdKeys.has(change.key) ? this.#reusedKeys : this.#createdKeys).add(change.key);
     this.show();
     return isAccepted;
   }
@@ -105,7 +117,10 @@ export class Site {
       // These orders lack the technician that the page had shown (docs/reference/rooms-page.md#after-a-write-that-is-not-stored).
       const unassigned = new Set<string | undefined>();
       for (const { id, change } of isOnline ? outbox.splice(0) : []) {
-        const isSuperseded = !isEarlier && unassigned.has(orderReliedOn(change));
+        const order = orderReliedOn(change);
+        const isReused = [change.key, order].some((key) => key && this.#reusedKeys.has(key));
+        const isSuperseded =
+          !isEarlier && (unassigned.has(order) || (isReused && this.knownRefusals.has(id)));
         const isStored =
           !isSuperseded && isAllowed(this.firm, change, person) && this.apply(change, person);
         this.outcomes.model.set(id, isStored);

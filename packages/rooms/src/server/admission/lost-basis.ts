@@ -23,7 +23,7 @@ import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Place } from './orphans.ts';
 import { whyPremiseFailed, type Relying } from './premises.ts';
 import type { Prover } from './proofs.ts';
-import { whyParentReplaced, type ChildSender } from './replaced-parents.ts';
+import { whyRowReplaced, type Sender } from './replaced-rows.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
 import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -52,7 +52,7 @@ const ROW_CHANGED: Refused = {
 };
 
 export interface Based {
-  readonly sender: Prover & Relying & ChildSender;
+  readonly sender: Prover & Relying & Sender;
   readonly partition: FollowedPartition;
   readonly plan: WritePlan;
   readonly write: SentWrite;
@@ -66,7 +66,7 @@ export interface Based {
   readonly hasSeenLostRecords: (() => Promise<boolean>) | undefined;
 }
 
-/** A deletion shows nobody anything, and a call in a database does not run again. */
+/** A deletion shows nobody anything (deletions.ts), and a call in a database does not run again. */
 export const hasBasis = (
   plan: WritePlan,
   { call, value }: SentWrite,
@@ -111,9 +111,10 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   // A missing ancestor is not among the rows.
   const keys = [...[...touched.rows, ...written].map(({ key }) => key!), ...touched.ancestors];
   const shown = seen === 'unreadable' ? undefined : seen;
+  const changed = isWholeRow(write, verdict) ? [] : changedRowsOf(place, touched);
   const failure =
     (await whyPremiseFailed(sender, partition, write, keys)) ??
-    (await whyParentReplaced(sender, partition, write, shown, touched));
+    (await whyRowReplaced(sender, partition, write, shown, touched, changed));
   if (failure !== undefined) return failure;
   const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
   if ('headers' in verdict) return { ...verdict, headers: [...verdict.headers, proof] };
@@ -166,13 +167,15 @@ const neededBy = (
 const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
   one === other || (one.length === other.length && one.every((byte, at) => byte === other[at]));
 
-/** An earlier call could make public what a later write has put into a private row. */
-function changesLaterRow(place: Place, { written, rows }: Touched, acceptedMs: number): boolean {
-  const later = new Set(rows.filter((row) => row.acceptedMs > acceptedMs).map(({ key }) => key));
-  return written.some(
-    ({ key, value }) => value !== null && later.has(key) && isGuardedRow(place, key),
-  );
+/** The guarded rows that the write has read, and to which it gives new values. */
+function changedRowsOf(place: Place, { written, rows }: Touched): LogRecord[] {
+  const keys = new Set(written.filter(({ value }) => value !== null).map(({ key }) => key));
+  return rows.filter(({ key }) => keys.has(key!) && isGuardedRow(place, key!));
 }
+
+/** An earlier call could make public what a later write has put into a private row. */
+const changesLaterRow = (place: Place, touched: Touched, acceptedMs: number): boolean =>
+  changedRowsOf(place, touched).some((row) => row.acceptedMs > acceptedMs);
 
 function rowsOf(write: SentWrite, verdict: Accepted | Prepared): WrittenRow[] {
   if ('headers' in verdict) return [{ ...verdict, key: write.key! }];

@@ -1,6 +1,6 @@
 /**
- * A child names its parent only by a key. If the parent is deleted while the child is pending or lost, the room has no orphan
- * that protects this key (orphans.ts). So the child is refused if somebody else has made a new row with it.
+ * A write names its row and its parent only by their keys. If such a row is deleted while the write is pending or lost, anybody
+ * may make a new row with that key, which a view shows to other users. So the write is refused if somebody else has done that.
  */
 import { hashOfText } from '../../records/digest.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
@@ -19,36 +19,47 @@ const PARENT_REPLACED: Refused = {
     'a parent of the written row has been deleted, and a new row has its key: other users might see this write if it is stored under that row',
 };
 
-export interface ChildSender {
+const ROW_REPLACED: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the row has been deleted, and a new row has its key: other users might see this change if it is made to that row',
+};
+
+export interface Sender {
   readonly author: string;
   /** Whether the write may have been made before its page connected. */
   readonly mayHaveWaited: true | undefined;
 }
 
-/** For a write whose basis is present. `seen` is what the tab of a pending write had shown. */
-export async function whyParentReplaced(
-  sender: ChildSender,
+/**
+ * For a write whose basis is present. `seen` is what the tab of a pending write had shown.
+ * `changed` has the guarded rows from which the write takes a part of their next versions.
+ */
+export async function whyRowReplaced(
+  sender: Sender,
   partition: FollowedPartition,
   { acceptedMs }: SentWrite,
   seen: Seen | undefined,
   { rows, ancestors }: Touched,
+  changed: readonly LogRecord[],
 ): Promise<Refused | undefined> {
-  if (ancestors.size === 0) return undefined;
+  if (ancestors.size === 0 && changed.length === 0) return undefined;
   const isReplaced = (store: RoomStore, row: LogRecord): boolean =>
     acceptedMs === undefined
       ? seen !== undefined && isNewToTab(store, row, sender, seen)
       : isNewSince(store, row, sender, acceptedMs);
-  const isAny = await partition.ask((store) =>
-    rows.some((row) => ancestors.has(row.key!) && isReplaced(store, row)),
-  );
-  return isAny ? PARENT_REPLACED : undefined;
+  return partition.ask((store) => {
+    if (rows.some((row) => ancestors.has(row.key!) && isReplaced(store, row)))
+      return PARENT_REPLACED;
+    return changed.some((row) => isReplaced(store, row)) ? ROW_REPLACED : undefined;
+  });
 }
 
 /** Offsets repeat after a restore, so the time decides. lost-writes.ts has dealt with a deletion of the room. */
 function isNewSince(
   store: RoomStore,
   row: LogRecord,
-  { author }: ChildSender,
+  { author }: Sender,
   acceptedMs: number,
 ): boolean {
   const reuse = lastReuseOf(store, row, author);
@@ -58,7 +69,7 @@ function isNewSince(
 function isNewToTab(
   store: RoomStore,
   row: LogRecord,
-  { author, mayHaveWaited }: ChildSender,
+  { author, mayHaveWaited }: Sender,
   seen: Seen,
 ): boolean {
   const shown = shownOffsetOf(store, row, seen);

@@ -1,4 +1,4 @@
-/** Tests a pending or lost child whose parent was deleted meanwhile, and whose parent's key has gone to a new row. */
+/** Tests a pending or lost write whose row or parent was deleted meanwhile, and whose key has gone to a new row. */
 import { defineApp } from '@odradek/rooms/app';
 import type { RefusedWrite } from '@odradek/rooms/client';
 import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
@@ -20,6 +20,12 @@ const annotate = mutation('annotate', {
   topic: tasks,
   run: (tx) => tx.table(notes).set(NOTE.key, NOTE.value),
 });
+const rename = mutation('rename', {
+  topic: tasks,
+  async run(tx) {
+    await tx.set('a', { ...(await tx.get('a')), title: 'secret' });
+  },
+});
 const app = defineApp({
   topics: { tasks, notes, replies },
   authenticate: (_, { token }) => ({ id: token! }),
@@ -27,7 +33,7 @@ const app = defineApp({
     firm: {
       read: () => true,
       write: { tasks: () => true, notes: () => true, replies: () => true },
-      mutations: [annotate],
+      mutations: [annotate, rename],
       view: {
         tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
         notes: childOf(tasks, 'of'),
@@ -236,6 +242,60 @@ describe.each(['pending', 'lost'])('a %s child', (state) => {
     await reuseKey();
     expect(await comeBack()).toEqual(REFUSED);
   });
+});
+
+describe.each(['pending', 'lost'])('a %s change', (state) => {
+  describe.each(['update', 'call'])('by %s', (kind) => {
+    const change = ({ sam }: Stage): Promise<unknown> =>
+      kind === 'call' ? sam.mutate(rename) : sam.update(tasks, 'a', { title: 'secret' });
+
+    async function startWithChange(options?: Parameters<typeof start>[0]): Promise<Stage> {
+      const stage = await start(options);
+      await withhold(state, stage, () => change(stage));
+      return stage;
+    }
+
+    async function outcomeOf({ world, server, comeBack }: Stage) {
+      const { refusals } = await comeBack();
+      const row = await world.result(server().room('firm').get(tasks, 'a'));
+      return { title: row?.value['title'], refusals };
+    }
+
+    it.each([true, false])(
+      "does not reach another user's new row; the tab shows the row: %s",
+      async (showsTasks) => {
+        const stage = await startWithChange({ showsTasks });
+        await stage.reuseKey();
+        expect(await outcomeOf(stage)).toEqual({ title: undefined, refusals: ['Superseded'] });
+        await stage.settle(stage.refused.pop()!.resend());
+        expect(await outcomeOf(stage)).toEqual({ title: 'secret', refusals: [] });
+      },
+    );
+
+    it('is stored if the key was reused before it was made', async () => {
+      const stage = await start();
+      await stage.reuseKey();
+      await withhold(state, stage, () => change(stage));
+      expect(await outcomeOf(stage)).toEqual({ title: 'secret', refusals: [] });
+    });
+
+    it("is stored behind its user's own deletion and new row", async () => {
+      const stage = await start();
+      await withhold(state, stage, async () => {
+        await stage.sam.publish(tasks, DELETED);
+        await stage.sam.publish(tasks, PUBLIC);
+        await change(stage);
+      });
+      expect(await outcomeOf(stage)).toEqual({ title: 'secret', refusals: [] });
+    });
+  });
+});
+
+it('lets a pending write replace a new row as a whole', async () => {
+  const stage = await start();
+  await withhold('pending', stage, () => stage.sam.publish(tasks, PRIVATE));
+  await stage.reuseKey();
+  expect(await stage.comeBack(tasks as never)).toEqual({ shownToCat: 0, refusals: [], pending: 0 });
 });
 
 it('stores the child of a connected tab that has not shown the reuse of the key', async () => {
