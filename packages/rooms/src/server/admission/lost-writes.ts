@@ -5,7 +5,6 @@
  */
 import type { HeaderInput } from '@odradek/protocol';
 import { tableOfRecord } from '../../app/tables.ts';
-import { tableOfKey } from '../../queries/tables.ts';
 import { ID_HEADER, editOf } from '../../records/changes.ts';
 import { FIRST_OFFSET_HEADER, PROOF_HEADER, RESTORED_HEADER } from '../../records/keys.ts';
 import { earlyChangeOf, earlyMark, withEarlyChange } from '../log/early-changes.ts';
@@ -24,6 +23,7 @@ import {
 } from '../log/writes/write.ts';
 import type { Asking } from '../users/rule-evaluator.ts';
 import type { MaybePromise } from '../waiting.ts';
+import { DELETION_UNDONE, isVisible } from './deletions.ts';
 import { fateOfRow, isOfErasedEvent, noteIfUnlinked } from './erased-writes.ts';
 import { eventOfPage, targetWriteOf, type Changer } from './event-lookup.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
@@ -32,7 +32,6 @@ import { provenEventOf } from './provenance.ts';
 import { KEY_OUTDATED } from './renamed-references.ts';
 import { hasProof } from './seen-basis.ts';
 import type { FormerEvent, SentWrite } from './validate-form.ts';
-import { viewOf } from './views.ts';
 
 type Verdict = Accepted | Prepared | Outcome;
 
@@ -189,7 +188,7 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   // What has replaced the removed fields of a set may be lost for good, and they do no harm.
   if (tableOfRecord(it.sender.services.app, topic, key)?.hasSets)
     return removed.length > 0 ? NO_RECORD : it.authorize();
-  // No write changes a hidden row, and its time is hidden, too.
+  // The time of a hidden row is hidden, too.
   const last = it.row ? await unlessHidden(it, it.row) : await it.partition.row(room, key!, true);
   // A superseded write has a fate, too, because the next one may have been written on it.
   const fate =
@@ -204,7 +203,7 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   }
   if ('headers' in verdict && it.write.value !== null)
     await noteIfUnlinked(it.sender, it.partition, it.write);
-  if (verdict === KEY_OUTDATED) return verdict;
+  if (verdict === KEY_OUTDATED || verdict === DELETION_UNDONE) return verdict;
   const isRowAwaited = 'errorName' in verdict && verdict.errorName === 'RowMissing';
   // With a proof the write has waited already, if a page can bring the row.
   if (isRowAwaited && !hasProof(it.write)) waitForLostWrite(it.sender, it.partition, it.write);
@@ -212,21 +211,8 @@ async function decideRow(it: Resent, acceptedMs: number): Promise<Verdict> {
   return 'errorName' in verdict && it.write.value === null && !last?.value ? NO_RECORD : verdict;
 }
 
-async function unlessHidden(
-  { sender, write }: Resent,
-  row: LogRecord,
-): Promise<LogRecord | undefined> {
-  const { services } = sender;
-  if (!services.app.rulesOf(write.room)?.view?.size) return row;
-  const view = viewOf(
-    services,
-    await sender.user(),
-    write.room,
-    write.topic,
-    tableOfKey(write.key),
-  );
-  return view === undefined || view(row) ? row : undefined;
-}
+const unlessHidden = async (it: Resent, row: LogRecord): Promise<LogRecord | undefined> =>
+  (await isVisible(it.sender, it.write, row)) ? row : undefined;
 
 async function decideChange(it: Resent, acceptedMs: number): Promise<Verdict> {
   const { sender, partition, write } = it;

@@ -9,7 +9,8 @@ import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
-import { hasBasis, onItsBasis } from '../admission/lost-basis.ts';
+import { authorizeDeletion, isDeletionUnderView } from '../admission/deletions.ts';
+import { hasBasis, onItsBasis, type Based } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import {
   formerEventOf,
@@ -356,6 +357,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
+    if (isDeletionUnderView(this.#plan, this)) return authorizeDeletion({ ...this.#sent(), row });
     return hasBasis(this.#plan, this, this.scope === 'outside')
       ? this.#authorizeOnBasis(row)
       : this.#authorizeAlone(row);
@@ -364,22 +366,22 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   async #authorizeOnBasis(row: LogRecord | undefined): Promise<Accepted | CallVerdict> {
     const verdict = await this.#authorizeAlone(row);
     const read = this.#runner?.read?.rows() ?? (row ? [row] : []);
-    const [partition, plan] = [this.#partition, this.#plan];
-    const onUndone = (): void => void (this.isUndone = true);
     const { backlog } = this.#owner;
     const hasSeenLostRecords = backlog?.has(this)
       ? () => backlog.hasSeenLostRecords(this)
       : undefined;
-    const based = {
+    return onItsBasis({ ...this.#sent(), read, hasSeenLostRecords }, verdict);
+  }
+
+  #sent(): Omit<Based, 'read' | 'hasSeenLostRecords'> & Record<'sender' | 'write', PageWrite> {
+    return {
       sender: this,
-      partition,
-      plan,
+      partition: this.#partition,
+      plan: this.#plan,
       write: this,
-      read,
-      onUndone,
-      hasSeenLostRecords,
+      proofCount: this.#proofCount,
+      onUndone: () => void (this.isUndone = true),
     };
-    return onItsBasis({ ...based, proofCount: this.#proofCount }, verdict);
   }
 
   #authorizeAlone(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {

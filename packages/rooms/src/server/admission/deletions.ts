@@ -1,0 +1,98 @@
+/**
+ * The deletion of a hidden row changes nothing, and is answered as if the row did not exist. But a restore can hide a row that
+ * the user has deleted, or was about to. So the deletion of a visible row gets a proof, with which it can remove the same version
+ * again. A pending deletion waits for the lost writes that had shown its row.
+ */
+import { tableOfKey } from '../../queries/tables.ts';
+import { PROOF_HEADER } from '../../records/keys.ts';
+import { textHeader, type LogRecord } from '../log/log-record.ts';
+import type { Accepted, Refused } from '../log/writes/write.ts';
+import { authorizeWrite, type Sender } from './authorize-write.ts';
+import { basisOf, type Basis } from './basis.ts';
+import type { Candidate } from './gate.ts';
+import type { Based } from './lost-basis.ts';
+import { endWait, waitForLostWrite } from './lost-waits.ts';
+import type { Prover } from './proofs.ts';
+import { openBasis, sealBasis } from './sealed-basis.ts';
+import { hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
+import type { SentWrite } from './validate-form.ts';
+import { viewOf } from './views.ts';
+import type { WritePlan } from './write-plan.ts';
+
+/** It does not say why, because the rule's reason could tell of the hidden row. */
+export const DELETION_UNDONE: Refused = {
+  errorName: 'Superseded',
+  reason: 'the server has lost this deletion, and cannot repeat it: the row is back, but hidden',
+};
+
+export interface Deletion extends Pick<Based, 'partition' | 'plan' | 'proofCount' | 'onUndone'> {
+  readonly sender: Sender & Prover;
+  readonly write: SentWrite & Candidate;
+  readonly row: LogRecord | undefined;
+}
+
+export const isDeletionUnderView = (plan: WritePlan, write: SentWrite): boolean =>
+  write.value === null && plan.hasView && plan.table?.keep === 'latest' && write.call === undefined;
+
+/** For a write that `isDeletionUnderView`. Fails as `authorizeWrite` does. */
+export async function authorizeDeletion(it: Deletion): Promise<Accepted | Refused> {
+  const { sender, plan, write, row } = it;
+  const verdict = await authorizeWrite(sender, plan, write, row);
+  if (row !== undefined && 'headers' in verdict && verdict.mark === undefined) {
+    endWait(sender, it.partition, write);
+    return withProof(it, verdict, row);
+  }
+  if (row !== undefined && (await isVisible(sender, write, row))) return verdict;
+  if (write.acceptedMs === undefined) await waitForSeenRows(it);
+  else if (row !== undefined && hasProof(write)) return (await repeat(it, row)) ?? verdict;
+  return verdict;
+}
+
+export async function isVisible(
+  sender: Pick<Sender, 'services' | 'user'>,
+  { room, topic, key }: SentWrite,
+  row: LogRecord,
+): Promise<boolean> {
+  const { services } = sender;
+  if (!services.app.rulesOf(room)?.view?.size) return true;
+  const view = viewOf(services, await sender.user(), room, topic, tableOfKey(key));
+  return view === undefined || Boolean(view(row));
+}
+
+function basisOfDeletion(row: LogRecord): Basis {
+  const written = [{ key: row.key!, value: null, headers: [] }];
+  return basisOf({ written, rows: [row], ancestors: new Set(), isGuarded: true }, 1);
+}
+
+function withProof({ sender, write }: Deletion, verdict: Accepted, row: LogRecord): Accepted {
+  const proof = sealBasis(sender, write, basisOfDeletion(row), 1);
+  return { ...verdict, headers: [...verdict.headers, textHeader(PROOF_HEADER, proof)] };
+}
+
+/** For a lost deletion of a row that is hidden now. Undefined if its proof is not for this key. */
+async function repeat(it: Deletion, row: LogRecord): Promise<Accepted | Refused | undefined> {
+  const { sender, partition, plan, write } = it;
+  const first = openBasis(sender, write, write.origin as string);
+  const now = basisOfDeletion(row);
+  if (first?.written !== now.written) return undefined;
+  if (first.versions !== now.versions) {
+    // Another page may still bring the version that was deleted.
+    if (first.listed[0]!.isResendable && row.acceptedMs <= write.acceptedMs!)
+      waitForLostWrite(sender, partition, write);
+    return DELETION_UNDONE;
+  }
+  const withoutView = { ...plan, hasView: false, ancestry: undefined };
+  const verdict = await authorizeWrite(sender, withoutView, write, row);
+  return 'reason' in verdict ? DELETION_UNDONE : withProof(it, verdict, row);
+}
+
+/** It does not look at the row, so the wait does not tell a hidden row from a missing one. Fails with `AwaitsLostWrite`. */
+async function waitForSeenRows(it: Deletion): Promise<void> {
+  const { sender, partition, write, proofCount } = it;
+  const seen = seenBy(write);
+  if (seen === undefined || seen === 'unreadable') return;
+  const needs = { partition, proofCount, write, writer: sender.writer.key, isGuarded: true };
+  if ((await presenceOfSeen({ ...needs, rows: [], keys: undefined }, seen)) !== 'awaited') return;
+  it.onUndone();
+  waitForLostWrite(sender, partition, write, seen[1]);
+}
