@@ -75,3 +75,14 @@ describe('isUtf8', () => {
     );
   });
 });
+
+it.each([4095, 4096, 4097, 8192, 10_000])(
+  'decodes a text that begins with %i bytes of ASCII',
+  (length) => {
+    const ascii = Array.from({ length }, (_, at) => String.fromCharCode(32 + (at % 95))).join('');
+    for (const text of [ascii, `${ascii}é😀${ascii}`]) {
+      const bytes = Buffer.from(`<${text}>`);
+      expect(utf8Decode(bytes, 1, bytes.length - 1)).toBe(text);
+    }
+  },
+);

@@ -87,7 +87,9 @@ export function utf8Decode(bytes: Uint8Array, start = 0, end = bytes.length): st
   }
   let text = '';
   let units: number[] = [];
-  i = start;
+  const asciiEnd = i;
+  for (i = start; i + UNITS_PER_CALL <= asciiEnd; i += UNITS_PER_CALL)
+    text += String.fromCharCode.apply(null, bytes.subarray(i, i + UNITS_PER_CALL) as never);
   while (i < end) {
     const lead = bytes[i++]!;
     if (lead < 0x80) {
