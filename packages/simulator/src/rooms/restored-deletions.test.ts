@@ -108,7 +108,7 @@ describe.each([false, true])('if the rule needs the row: %s', (needsRow) => {
   it('it is reported, and spares the hidden row, if that has changed since', async () => {
     const { connect, catsPage, outcome, room, settle } = await startHiddenLater();
     await settle(room().update(replies, 'reply', { text: 'later' }));
-    await connect(catsPage);
+    await connect(catsPage, LATE_MS);
     expect(await outcome()).toEqual(REPORTED);
   });
 
@@ -140,18 +140,22 @@ describe.each([false, true])('if the rule needs the row: %s', (needsRow) => {
     },
   );
 
-  it('a pending deletion waits for the lost write that had shown its row', async () => {
-    const { hide, lose, remove, connect, annsPage, catsPage, outcome } = await start(needsRow);
-    await hide(true);
-    await lose(async () => {
-      await hide(false);
-      catsPage.setOffline(true);
-      await remove();
-    });
-    await connect(catsPage);
-    await connect(annsPage);
-    expect(await outcome()).toEqual(DELETED);
-  });
+  it.each([true, false])(
+    'a pending deletion waits for the lost write that had shown its row, which returns: %s',
+    async (returns) => {
+      const { hide, lose, remove, connect, annsPage, catsPage, outcome } = await start(needsRow);
+      await hide(true);
+      await lose(async () => {
+        await hide(false);
+        catsPage.setOffline(true);
+        await remove();
+      });
+      await connect(catsPage);
+      await (returns ? connect(annsPage) : connect(catsPage, LATE_MS));
+      const refusal = needsRow ? 'NotAllowed' : 'Superseded';
+      expect(await outcome()).toEqual(returns ? DELETED : { ...REPORTED, refusals: [refusal] });
+    },
+  );
 });
 
 it('a lost deletion that had met a hidden row does not delete it either', async () => {

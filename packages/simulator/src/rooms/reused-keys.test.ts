@@ -26,13 +26,20 @@ const rename = mutation('rename', {
     await tx.set('a', { ...(await tx.get('a')), title: 'secret' });
   },
 });
+/** The answer of the rule for the note `slow`. */
+let slowRule: Promise<boolean>;
 const app = defineApp({
   topics: { tasks, notes, replies },
   authenticate: (_, { token }) => ({ id: token! }),
+  limits: { ruleTimeoutMs: 30_000 },
   rooms: {
     firm: {
       read: () => true,
-      write: { tasks: () => true, notes: () => true, replies: () => true },
+      write: {
+        tasks: () => true,
+        notes: (_, { key }) => key !== 'slow' || slowRule,
+        replies: () => true,
+      },
       mutations: [annotate, rename],
       view: {
         tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
@@ -289,6 +296,27 @@ describe.each(['pending', 'lost'])('a %s change', (state) => {
       expect(await outcomeOf(stage)).toEqual({ title: 'secret', refusals: [] });
     });
   });
+});
+
+it('stores a pending call on a new row if the former one was deleted before the call', async () => {
+  const stage = await start();
+  const { ann, cat, sam, settle, comeBack } = stage;
+  await settle(ann.publish(tasks, DELETED));
+  await settle(ann.update(tasks, 'b', { title: 'later' }));
+  await withhold('pending', stage, () => sam.mutate(rename));
+  await settle(cat.publish(tasks, PUBLIC));
+  expect(await comeBack()).toMatchObject({ refusals: [], pending: 0 });
+});
+
+it('refuses the child of a connected tab if the key is reused while it waits in the server', async () => {
+  const { sam, settle, reuseKey, comeBack } = await start({ showsTasks: false });
+  let answer!: (isAllowed: boolean) => void;
+  slowRule = new Promise((resolve) => (answer = resolve));
+  await settle(sam.publish(notes, { key: 'slow', value: { of: 'b' } }));
+  await settle(sam.publish(notes, NOTE));
+  await reuseKey();
+  answer(true);
+  expect(await comeBack()).toEqual(REFUSED);
 });
 
 it('lets a pending write replace a new row as a whole', async () => {

@@ -76,7 +76,9 @@ const keysOf = (change: Change): string[] =>
 function mayBeSuperseded(device: Device, change: Change): boolean {
   const { lostKeys } = device;
   const isDeletion = change.type === 'delete' || ('value' in change && change.value === null);
-  if (lostKeys.size === 0 || isDeletion) return false;
+  if (lostKeys.size === 0) return false;
+  // The tab names also the rows to which the deleted one refers.
+  if (isDeletion) return true;
   if (keysOf(change).some((key) => lostKeys.has(key))) return true;
   if (change.type === 'visit') return lostKeys.has(change.value!.order);
   if (change.type !== 'complete') return false;

@@ -1,7 +1,7 @@
 /**
  * The deletion of a hidden row changes nothing, and is answered as if the row did not exist. But a restore can hide a row that
  * the user has deleted, or was about to. So the deletion of a visible row gets a proof, with which it can remove the same version
- * again. A pending deletion waits for the lost writes that had shown its row.
+ * again. A pending deletion waits for the lost writes that had shown its row, and is refused without them.
  */
 import { tableOfKey } from '../../queries/tables.ts';
 import { PROOF_HEADER } from '../../records/keys.ts';
@@ -25,6 +25,12 @@ export const DELETION_UNDONE: Refused = {
   reason: 'the server has lost this deletion, and cannot repeat it: the row is back, but hidden',
 };
 
+const SEEN_LOST: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the server has lost changes that the page was showing, as in a restore: it cannot tell whether the row to delete is gone',
+};
+
 export interface Deletion extends Pick<Based, 'partition' | 'plan' | 'proofCount' | 'onUndone'> {
   readonly sender: Sender & Prover;
   readonly write: SentWrite & Candidate;
@@ -43,9 +49,11 @@ export async function authorizeDeletion(it: Deletion): Promise<Accepted | Refuse
     return withProof(it, verdict, row);
   }
   if (row !== undefined && (await isVisible(sender, write, row))) return verdict;
-  if (write.acceptedMs === undefined) await waitForSeenRows(it);
-  else if (row !== undefined && hasProof(write)) return (await repeat(it, row)) ?? verdict;
-  return verdict;
+  if (write.acceptedMs === undefined)
+    return (await meetsSeenRows(it)) || 'reason' in verdict ? verdict : SEEN_LOST;
+  // Only a repeated write has been looked for in the log, and so is lost indeed.
+  if (row === undefined || !write.isRepeated || !hasProof(write)) return verdict;
+  return (await repeat(it, row)) ?? verdict;
 }
 
 export async function isVisible(
@@ -76,9 +84,8 @@ async function repeat(it: Deletion, row: LogRecord): Promise<Accepted | Refused 
   const now = basisOfDeletion(row);
   if (first?.written !== now.written) return undefined;
   if (first.versions !== now.versions) {
-    // Another page may still bring the version that was deleted.
-    if (first.listed[0]!.isResendable && row.acceptedMs <= write.acceptedMs!)
-      waitForLostWrite(sender, partition, write);
+    // Another page may still bring the version that was deleted. To spare a later row this wait would tell its time.
+    if (first.listed[0]!.isResendable) waitForLostWrite(sender, partition, write);
     return DELETION_UNDONE;
   }
   const withoutView = { ...plan, hasView: false, ancestry: undefined };
@@ -86,13 +93,15 @@ async function repeat(it: Deletion, row: LogRecord): Promise<Accepted | Refused 
   return 'reason' in verdict ? DELETION_UNDONE : withProof(it, verdict, row);
 }
 
-/** It does not look at the row, so the wait does not tell a hidden row from a missing one. Fails with `AwaitsLostWrite`. */
-async function waitForSeenRows(it: Deletion): Promise<void> {
+/** It does not look at the row, so it does not tell a hidden row from a missing one. Fails with `AwaitsLostWrite`. */
+async function meetsSeenRows(it: Deletion): Promise<boolean> {
   const { sender, partition, write, proofCount } = it;
   const seen = seenBy(write);
-  if (seen === undefined || seen === 'unreadable') return;
+  if (seen === undefined || seen === 'unreadable') return true;
   const needs = { partition, proofCount, write, writer: sender.writer.key, isGuarded: true };
-  if ((await presenceOfSeen({ ...needs, rows: [], keys: undefined }, seen)) !== 'awaited') return;
+  const presence = await presenceOfSeen({ ...needs, rows: [], keys: undefined }, seen);
+  if (presence === 'present') return true;
   it.onUndone();
-  waitForLostWrite(sender, partition, write, seen[1]);
+  if (presence === 'awaited') waitForLostWrite(sender, partition, write, seen[1]);
+  return false;
 }

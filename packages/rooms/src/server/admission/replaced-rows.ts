@@ -29,6 +29,8 @@ export interface Sender {
   readonly author: string;
   /** Whether the write may have been made before its page connected. */
   readonly mayHaveWaited: true | undefined;
+  /** The last record that the store had when the write arrived. The write may have waited in the server since. */
+  readonly offsetAtArrival: number | undefined;
 }
 
 /**
@@ -38,20 +40,22 @@ export interface Sender {
 export async function whyRowReplaced(
   sender: Sender,
   partition: FollowedPartition,
-  { acceptedMs }: SentWrite,
+  { acceptedMs, call }: SentWrite,
   seen: Seen | undefined,
   { rows, ancestors }: Touched,
   changed: readonly LogRecord[],
 ): Promise<Refused | undefined> {
   if (ancestors.size === 0 && changed.length === 0) return undefined;
-  const isReplaced = (store: RoomStore, row: LogRecord): boolean =>
+  const isReplaced = (store: RoomStore, row: LogRecord, mayCreate = false): boolean =>
     acceptedMs === undefined
-      ? seen !== undefined && isNewToTab(store, row, sender, seen)
+      ? isNewToTab(store, row, sender, seen, mayCreate)
       : isNewSince(store, row, sender, acceptedMs);
   return partition.ask((store) => {
     if (rows.some((row) => ancestors.has(row.key!) && isReplaced(store, row)))
       return PARENT_REPLACED;
-    return changed.some((row) => isReplaced(store, row)) ? ROW_REPLACED : undefined;
+    return changed.some((row) => isReplaced(store, row, call !== undefined))
+      ? ROW_REPLACED
+      : undefined;
   });
 }
 
@@ -66,19 +70,21 @@ function isNewSince(
   return reuse !== undefined && !reuse.isOwn && reuse.acceptedMs > acceptedMs;
 }
 
+/** `mayCreate` says that the write also makes sense without the row. */
 function isNewToTab(
   store: RoomStore,
   row: LogRecord,
-  { author, mayHaveWaited }: Sender,
-  seen: Seen,
+  { author, mayHaveWaited, offsetAtArrival }: Sender,
+  seen: Seen | undefined,
+  mayCreate: boolean,
 ): boolean {
-  const shown = shownOffsetOf(store, row, seen);
+  const shown = seen && shownOffsetOf(store, row, seen);
   // The position of a connected tab stays behind the changes that it does not show.
-  if (shown === undefined && !mayHaveWaited) return false;
-  const known = shown ?? seen[0];
-  if (row.offset <= known) return false;
+  const known = shown ?? (mayHaveWaited && seen?.[0]) ?? offsetAtArrival;
+  if (known === undefined || row.offset <= known) return false;
   const reuse = lastReuseOf(store, row, author);
-  if (reuse !== undefined) return !reuse.isOwn && reuse.offset > known;
+  if (reuse !== undefined)
+    return !reuse.isOwn && (mayCreate ? reuse.deletedAt : reuse.offset) > known;
   // The deletion of a room leaves no tombstones, so nothing has noted who has made the row.
   const { deletedAt } = store.rooms.get(row.room);
   return known >= 0 && known < deletedAt && (shown !== undefined || row.author !== author);

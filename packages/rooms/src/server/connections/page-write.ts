@@ -91,7 +91,9 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   /** Only a new write of a lost event gets the property. */
   declare readonly formerEvent: FormerEvent | undefined;
   /** Only a write under a view that may have waited for a connection gets the property. */
-  declare readonly mayHaveWaited: true | undefined;
+  declare mayHaveWaited: true | undefined;
+  /** Only a write under a view gets the property. */
+  declare offsetAtArrival: number | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -157,8 +159,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.who = account.id;
     this.#owner = owner;
     this.#plan = plan!;
-    if (plan?.topicHasViews && (this.isRepeated || owner.backlog?.mayInclude(this)))
-      this.mayHaveWaited = true;
+    if (plan?.topicHasViews) this.#noteArrival(plan);
     if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
       [this.origin, this.provenance] = splitProvenance(this.origin);
     else if (!acceptedMs && typeof this.origin === 'string' && namesFormerEvent(this.origin)) {
@@ -299,6 +300,13 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     );
     const resent = { sender: this, partition: this.#partition, write: this, row, authorize };
     return isResent ? decideResent(resent) : decideRepetition(resent, repeatedMs!);
+  }
+
+  #noteArrival(plan: WritePlan): void {
+    const partition = this.services.logs.at(plan.topic.name, plan.partition)?.partition;
+    if (partition?.hasCaughtUp) this.offsetAtArrival = partition.nextOffset - 1;
+    if (this.isRepeated || this.#owner.backlog?.mayInclude(this) || !partition?.hasCaughtUp)
+      this.mayHaveWaited = true;
   }
 
   #repeatedMs(): number | undefined {

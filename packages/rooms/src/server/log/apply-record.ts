@@ -55,7 +55,8 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
       const replaced = state.rows.put(room, record.toRow(), storedBytesOf(record));
       if (isRemembered && record.value === null && replaced === undefined)
         rememberDeletedEvent(state.writes, record);
-      if (record.value !== null && replaced?.isTombstone) noteReuse(state.writes, record);
+      if (record.value !== null && replaced?.isTombstone)
+        noteReuse(state.writes, record, replaced.offset);
       if (state.files) applyFiles(state, record, replaced?.offset);
       addContent(state, record);
     }

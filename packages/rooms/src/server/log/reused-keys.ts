@@ -9,6 +9,8 @@ export interface Reuse {
   /** Of the new row's first version. */
   readonly offset: number;
   readonly acceptedMs: number;
+  /** The offset of the deletion in front of it, or `offset` in a note of format 1. */
+  readonly deletedAt: number;
   /** Whether the user in question has written that version. */
   readonly isOwn: boolean;
 }
@@ -16,6 +18,7 @@ export interface Reuse {
 /** The store's writes have a number for each of these sequences. The next reuse replaces it. */
 const OFFSET = 0;
 const ACCEPTED_MS = 1;
+const DELETED_AT = 2;
 
 /** A Kafka program can give a record any time, but the store cannot hold every number. */
 const TIME_MAX = 2 ** 48;
@@ -23,11 +26,12 @@ const TIME_MAX = 2 ** 48;
 /** No page's writer has such a key. */
 const reuseKeyOf = (...names: readonly (string | null)[]): string => `\n+${JSON.stringify(names)}`;
 
-export function noteReuse(writes: RoomStore['writes'], row: LogRecord): void {
+export function noteReuse(writes: RoomStore['writes'], row: LogRecord, deletedAt: number): void {
   const { room, key, author, offset } = row;
   const acceptedMs = Math.min(Math.max(Math.floor(row.acceptedMs), 0), TIME_MAX);
   writes.add(room, reuseKeyOf(key), OFFSET, offset);
   writes.add(room, reuseKeyOf(key), ACCEPTED_MS, acceptedMs);
+  writes.add(room, reuseKeyOf(key), DELETED_AT, deletedAt);
   if (author !== null) writes.add(room, reuseKeyOf(key, author), OFFSET, offset);
 }
 
@@ -43,8 +47,10 @@ export function lastReuseOf(
   };
   const offset = numberAt(reuseKeyOf(key), OFFSET);
   if (offset <= rooms.get(room).deletedAt) return undefined;
+  const deletedAt = numberAt(reuseKeyOf(key), DELETED_AT);
   return {
     offset,
+    deletedAt: deletedAt < 0 ? offset : deletedAt,
     acceptedMs: numberAt(reuseKeyOf(key), ACCEPTED_MS),
     isOwn: numberAt(reuseKeyOf(key, user), OFFSET) === offset,
   };
