@@ -1,4 +1,4 @@
-/** Commit 13448556 is the first to note reused keys in the store of rooms (reused-keys/make.mjs). */
+/** Commit 13448556 is the first to note reused keys in the store of rooms, and 66666746 to note their deletions (reused-keys/make.mjs). */
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
@@ -11,20 +11,28 @@ import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles>;
 
-it("a pending child is refused if a store of 13448556 has noted the reuse of its parent's key", async () => {
-  const { app, notes } = appOf(product);
-  const { server, device } = await storedData<Data>('reused-keys-13448556');
-  await using dataDir = await temporaryFolder();
-  await using folder = await temporaryFolder();
-  await unpack(server, dataDir.path);
-  await unpack(device, folder.path);
-  await using broker = await startBroker({ app, dataDir: dataDir.path });
-  await using site = await siteOf(broker);
-  const url = `ws://127.0.0.1:${site.port}/bus`;
-  const rooms = await open({ name: 'tasks', user: 'sam', url, storage: fileStorage(folder.path) });
-  const reasons: string[] = [];
-  rooms.onRefused(({ reason }) => reasons.push(reason));
-  await expect.poll(() => reasons).toEqual([expect.stringContaining('a new row has its key')]);
-  await rooms.close();
-  expect(await broker.room('team').read(notes)).toEqual([]);
-});
+it.each(['13448556', '66666746'])(
+  "a pending child is refused if a store of %s has noted the reuse of its parent's key",
+  async (commit) => {
+    const { app, notes } = appOf(product);
+    const { server, device } = await storedData<Data>(`reused-keys-${commit}`);
+    await using dataDir = await temporaryFolder();
+    await using folder = await temporaryFolder();
+    await unpack(server, dataDir.path);
+    await unpack(device, folder.path);
+    await using broker = await startBroker({ app, dataDir: dataDir.path });
+    await using site = await siteOf(broker);
+    const url = `ws://127.0.0.1:${site.port}/bus`;
+    const rooms = await open({
+      name: 'tasks',
+      user: 'sam',
+      url,
+      storage: fileStorage(folder.path),
+    });
+    const reasons: string[] = [];
+    rooms.onRefused(({ reason }) => reasons.push(reason));
+    await expect.poll(() => reasons).toEqual([expect.stringContaining('a new row has its key')]);
+    await rooms.close();
+    expect(await broker.room('team').read(notes)).toEqual([]);
+  },
+);
