@@ -261,6 +261,11 @@ export class Answers {
         offset > (takenBack.get(key) ?? -Infinity) &&
         (offset < 0 ? !isEmptied : offset > this.#emptiedAt && !(hasView && isOnline)),
       isAwaited: (row) => this.#open.isRowAwaited(row),
+      // The view may have revealed the row since an answer that lacks it, whatever their offsets (ties.ts).
+      onDropped: (row) => {
+        for (const it of hasView && isOnline ? late : [])
+          if (lacks(this.#topic, datedOf(it), row)) it.known = { ...it.known, lacksRow: true };
+      },
     };
     for (const key of this.#merged.keysToDrop(sources)) changed.add(key);
     if (!this.#merged.isEmpty)

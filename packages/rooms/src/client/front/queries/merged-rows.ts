@@ -30,6 +30,8 @@ export interface Sources {
   mayKeep(row: CopiedRecord): boolean;
   /** Whether a query that is not live may show this row. */
   isAwaited(row: CopiedRecord): boolean;
+  /** The tab stops showing a version that nothing has disproved. */
+  onDropped(row: CopiedRecord): void;
 }
 
 export class MergedRows {
@@ -101,7 +103,10 @@ export class MergedRows {
     if (row && !isSameRecord(row, offered?.row)) {
       const hasRoom = !!offered || this.#kept.size < QUERY_ROWS_MAX;
       if (hasRoom && stays(row, !!offered, sources)) this.#kept.set(key, !!offered);
-      else row = undefined;
+      else {
+        sources.onDropped(row);
+        row = undefined;
+      }
     }
     if (!row && !offered) return undefined;
     const merged = { row, rank, ownSequence: best.ownSequence };
