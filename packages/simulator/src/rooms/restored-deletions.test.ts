@@ -3,6 +3,7 @@ import { defineApp } from '@odradek/rooms/app';
 import type { RefusedWrite } from '@odradek/rooms/client';
 import { childOf, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
+import { replaceOrigins } from '../testing/client-page.ts';
 import { ClientPage, backUp, startBoard, watched } from '../testing/rooms.ts';
 
 type Row = Record<string, string | boolean>;
@@ -164,4 +165,31 @@ it('a lost deletion that had met a hidden row does not delete it either', async 
   await lose(remove);
   await connect(catsPage);
   expect(await outcome()).toEqual({ rows: 1, refusals: [], pending: 0 });
+});
+
+it('a pending deletion of a hidden row is reported if the server cannot read what its page had shown', async () => {
+  const { hide, remove, connect, catsPage, outcome } = await start(false);
+  catsPage.setOffline(true);
+  await remove();
+  await hide(true);
+  catsPage.onConnection = (connection) => replaceOrigins(connection, '[');
+  await connect(catsPage);
+  expect(await outcome()).toEqual(REPORTED);
+});
+
+it('the proof of one lost deletion does not remove the hidden row of another', async () => {
+  const { hide, lose, remove, connect, catsPage, outcome, cat, settle } = await start(false);
+  await settle(cat.publish(replies, { key: 'other', value: { of: 'post' } }));
+  await hide(true);
+  await lose(async () => {
+    await hide(false);
+    await remove();
+    await settle(cat.publish(replies, { key: 'other', value: null }));
+  });
+  catsPage.onConnection = (connection) => {
+    let first: string | number | undefined;
+    replaceOrigins(connection, (origin) => (first ??= origin));
+  };
+  await connect(catsPage);
+  expect(await outcome()).toMatchObject({ rows: 1, pending: 0 });
 });

@@ -220,8 +220,13 @@ export function dropMessages(connection: Connection, types: readonly FromPage['t
   };
 }
 
+type Origin = string | number;
+
 /** The server gets the page's writes with this `origin`, as from a faulty or later release. */
-export function replaceOrigins(connection: Connection, origin: string | number): void {
+export function replaceOrigins(
+  connection: Connection,
+  origin: Origin | ((sent: Origin) => Origin),
+): void {
   const frames = new FrameReader({ messageBytes: Infinity, bodyBytes: Infinity });
   const send = connection.send.bind(connection);
   connection.send = (chunks) => {
@@ -231,7 +236,8 @@ export function replaceOrigins(connection: Connection, origin: string | number):
       const message = frame.message as FromPage;
       // The origin of a resent write says nothing about what the page was showing.
       const hasOrigin = message.type === 'write' && message.origin !== undefined;
-      if (hasOrigin && !`${message.origin}`.startsWith('[null')) message.origin = origin;
+      if (hasOrigin && !`${message.origin}`.startsWith('[null'))
+        message.origin = typeof origin === 'function' ? origin(message.origin!) : origin;
       sent.push(frameHead(message, frame.body.length), frame.body);
     }
     return send(sent);

@@ -10,11 +10,11 @@ import type { Accepted, Refused } from '../log/writes/write.ts';
 import { authorizeWrite, type Sender } from './authorize-write.ts';
 import { basisOf, type Basis } from './basis.ts';
 import type { Candidate } from './gate.ts';
-import type { Based } from './lost-basis.ts';
+import { meetsSeenRows, type Based } from './lost-basis.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Prover } from './proofs.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
-import { hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
+import { ORIGIN_UNREADABLE, hasProof, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import { viewOf } from './views.ts';
 import type { WritePlan } from './write-plan.ts';
@@ -49,8 +49,10 @@ export async function authorizeDeletion(it: Deletion): Promise<Accepted | Refuse
     return withProof(it, verdict, row);
   }
   if (row !== undefined && (await isVisible(sender, write, row))) return verdict;
-  if (write.acceptedMs === undefined)
-    return (await meetsSeenRows(it)) || 'reason' in verdict ? verdict : SEEN_LOST;
+  if (write.acceptedMs === undefined) {
+    const refusal = await whySeenLost(it);
+    return 'reason' in verdict ? verdict : (refusal ?? verdict);
+  }
   // Only a repeated write has been looked for in the log, and so is lost indeed.
   if (row === undefined || !write.isRepeated || !hasProof(write)) return verdict;
   return (await repeat(it, row)) ?? verdict;
@@ -94,14 +96,13 @@ async function repeat(it: Deletion, row: LogRecord): Promise<Accepted | Refused 
 }
 
 /** It does not look at the row, so it does not tell a hidden row from a missing one. Fails with `AwaitsLostWrite`. */
-async function meetsSeenRows(it: Deletion): Promise<boolean> {
-  const { sender, partition, write, proofCount } = it;
-  const seen = seenBy(write);
-  if (seen === undefined || seen === 'unreadable') return true;
-  const needs = { partition, proofCount, write, writer: sender.writer.key, isGuarded: true };
-  const presence = await presenceOfSeen({ ...needs, rows: [], keys: undefined }, seen);
-  if (presence === 'present') return true;
-  it.onUndone();
-  if (presence === 'awaited') waitForLostWrite(sender, partition, write, seen[1]);
-  return false;
+async function whySeenLost(it: Deletion): Promise<Refused | undefined> {
+  const seen = seenBy(it.write);
+  if (seen === undefined) return undefined;
+  if (seen === 'unreadable') {
+    it.onUndone();
+    return ORIGIN_UNREADABLE;
+  }
+  const isMet = await meetsSeenRows(it, seen, { rows: [], keys: undefined, isGuarded: true });
+  return isMet ? undefined : SEEN_LOST;
 }

@@ -25,7 +25,7 @@ import { whyPremiseFailed, type Relying } from './premises.ts';
 import type { Prover } from './proofs.ts';
 import { whyRowReplaced, type Sender } from './replaced-rows.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
-import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
+import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy, type Needs } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
 import type { WritePlan } from './write-plan.ts';
 
@@ -98,7 +98,7 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
     it.onUndone();
     if (!('reason' in verdict)) return ORIGIN_UNREADABLE;
   } else if (seen !== undefined) {
-    const isMet = await meetsSeenRows(it, seen, verdict, touched);
+    const isMet = await meetsSeenRows(it, seen, neededRowsOf(write, verdict, touched));
     if (!isMet && !('reason' in verdict)) return SEEN_LOST;
   } else if (it.hasSeenLostRecords && !('reason' in verdict)) {
     const needsRows = write.call !== undefined || neededBy(write, verdict, touched).length > 0;
@@ -123,32 +123,31 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   return { records: [...verdict.records.slice(0, -1), proven] };
 }
 
-/** Fails with `AwaitsLostWrite`. */
-async function meetsSeenRows(
-  { sender, partition, write, proofCount, onUndone }: Based,
-  seen: Seen,
-  verdict: Accepted | Prepared | Refused,
-  touched: Touched,
-): Promise<boolean> {
+type NeededRows = Pick<Needs, 'rows' | 'keys' | 'isGuarded'>;
+
+function neededRowsOf(write: SentWrite, verdict: Verdict, touched: Touched): NeededRows {
   const { written, ancestors, isGuarded } = touched;
-  const isRefused = 'reason' in verdict;
-  const isWhole = isWholeRow(write, verdict);
-  const needed = neededBy(write, verdict, touched);
-  const keys = [...ancestors, ...[...needed, ...(isWhole ? [] : written)].map(({ key }) => key!)];
-  const needs = {
-    partition,
-    proofCount,
-    write,
-    writer: sender.writer.key,
-    rows: needed,
-    isGuarded,
-  };
-  const presence = await presenceOfSeen({ ...needs, keys: isRefused ? undefined : keys }, seen);
+  const rows = neededBy(write, verdict, touched);
+  const taken = isWholeRow(write, verdict) ? rows : [...rows, ...written];
+  const keys = [...ancestors, ...taken.map(({ key }) => key!)];
+  return { rows, keys: 'reason' in verdict ? undefined : keys, isGuarded };
+}
+
+/** Whether the log has all that the write's page had shown of these rows. Fails with `AwaitsLostWrite`. */
+export async function meetsSeenRows(
+  it: Pick<Based, 'partition' | 'write' | 'proofCount' | 'onUndone'> & { readonly sender: Prover },
+  seen: Seen,
+  needed: NeededRows,
+): Promise<boolean> {
+  const { sender, partition, write, proofCount } = it;
+  const needs = { ...needed, partition, proofCount, write, writer: sender.writer.key };
+  const presence = await presenceOfSeen(needs, seen);
   if (presence === 'present') {
-    if (!isRefused) endWait(sender, partition, write);
+    // Without keys the write is refused or changes nothing, so its wait has not paid.
+    if (needed.keys !== undefined) endWait(sender, partition, write);
     return true;
   }
-  onUndone();
+  it.onUndone();
   if (presence === 'awaited') waitForLostWrite(sender, partition, write, seen[1]);
   return false;
 }
