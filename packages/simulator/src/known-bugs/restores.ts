@@ -63,6 +63,14 @@ const BUGS: readonly RoomEdit[] = [
     find: 'if (named === undefined) return undefined;',
     replace: 'if (PLANTED || named === undefined) return undefined;',
   },
+  {
+    name: 'restores.hiddenDeletionDropped',
+    what: 'a lost deletion is answered as done, because its row has come back hidden',
+    seed: 5,
+    file: `${ROOMS}/server/admission/deletions.ts`,
+    find: 'if (row === undefined || !write.isRepeated',
+    replace: 'if (PLANTED || row === undefined || !write.isRepeated',
+  },
 ];
 
 export const RESTORE_BUGS: readonly RoomBug[] = BUGS.map(roomBugOf);

@@ -8,8 +8,8 @@ export const KEYS = ['a', 'b', 'c', 'd'];
 /** The server refuses a task with this field. */
 export const REFUSED = 'isRefused';
 
-/** Each write leaves a field or a note of its own, whose name is its `text`. */
-export type Task = Readonly<Record<string, boolean>>;
+/** Each write leaves a field or a note of its own, whose name is its `text`. `hiddenFrom` names an insider who does not see the task. */
+export type Task = Readonly<Record<string, boolean | string>>;
 
 export const tasks = topic<Task>('tasks', { keep: 'latest', partitions: 1 });
 export const notes = table<{ of: string }>(tasks, 'notes', { indexes: { byTask: ['of'] } });
@@ -33,7 +33,8 @@ export const app = defineApp({
       write: { tasks: (_, { value }) => !value?.[REFUSED], notes: () => true },
       mutations: [label, annotate],
       view: {
-        tasks: ({ id }, { value }) => id !== OUTSIDER || !value['isPrivate'],
+        tasks: ({ id }, { value }) =>
+          id === OUTSIDER ? !value['isPrivate'] : value['hiddenFrom'] !== id,
         notes: childOf(tasks, 'of'),
       },
     },

@@ -7,6 +7,7 @@ import { RESTORE_BUGS, loadWithKnownBugs } from '../../../../scripts/known-bugs.
 import { storedData, type StoredFiles } from '../../../compatibility/stored-data.ts';
 import { campaign } from '../../../support/campaign.ts';
 import type { EarlierClient } from '../releases/device.ts';
+import { DELETION_ENTRIES } from './deletions.ts';
 import { RETRY_ENTRIES } from './retries.ts';
 import type * as run from './run.ts';
 
@@ -22,13 +23,14 @@ let earlier: EarlierClient;
 /** The seeds that have passed without a bug. */
 const sound = new Set<number>();
 
-async function runBoth(options: run.RunOptions): Promise<void> {
+async function runEach(options: run.RunOptions): Promise<void> {
   await model.runSeed(options);
   await model.runSeed({ ...options, hasCancels: true });
+  await model.runSeed({ ...options, hasDeletions: true });
 }
 
 async function runWithoutBug(seed: number): Promise<void> {
-  if (!sound.has(seed)) await runBoth({ seed, earlier, counts });
+  if (!sound.has(seed)) await runEach({ seed, earlier, counts });
   sound.add(seed);
 }
 
@@ -51,6 +53,13 @@ describe('writes keep their promises across restores', () => {
     model.runSeed({ seed, earlier, counts, hasRetries: true }),
   );
 
+  it('until a restore has brought back a deleted note that is hidden', async () => {
+    const missing = (): string[] => DELETION_ENTRIES.filter((name) => !counts[name]);
+    for (let seed = 1; seed <= SEEDS_MAX && missing().length > 0; seed++)
+      await model.runSeed({ seed, earlier, counts, hasDeletions: true });
+    expect(missing()).toEqual([]);
+  });
+
   it('until users have resent and cancelled in each way', async () => {
     const missing = (): string[] => RETRY_ENTRIES.filter((name) => !counts[name]);
     for (let seed = 1; seed <= SEEDS_MAX && missing().length > 0; seed++)
@@ -71,7 +80,7 @@ it.each(RESTORE_BUGS)(
   { timeout: SEARCH_MS },
   async ({ name, seed: firstSeed }) => {
     const passes = (seed: number): Promise<boolean> =>
-      runBoth({ seed, earlier }).then(
+      runEach({ seed, earlier }).then(
         () => true,
         () => false,
       );

@@ -1,10 +1,11 @@
 /**
- * Users write, go offline and return, while backups are made and restored. The model is three promises:
+ * Users write, go offline and return, while backups are made and restored. The model is four promises:
  *
  * - The outsider never sees what a user has written on a task that the user's page showed as private.
  * - Nothing is refused unless a restore has come since the page last had the present rows, or its user has cancelled an earlier
  *   write that hides the same task, or the write rests on one that is refused or cancelled too late (retries.ts).
  * - In the end each write is stored, refused or cancelled, and no cancelled one is stored.
+ * - A deletion stays in force or is reported, also if its row comes back hidden (deletions.ts).
  *
  * It needs no test runner, so it can be bundled with planted bugs.
  */
@@ -19,8 +20,9 @@ import {
 } from '@odradek/simulator/testing/rooms';
 import type { EarlierClient } from '../releases/device.ts';
 import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.ts';
+import { Deletions } from './deletions.ts';
 import type { Made, Writing } from './made.ts';
-import { Retries } from './retries.ts';
+import { Retries, type RetryStage } from './retries.ts';
 import { User, type Reading } from './user.ts';
 
 const STEPS = 40;
@@ -57,7 +59,7 @@ const WEIGHTS = {
   wait: 1,
 };
 
-/** All that `counts` can have, unless the run `hasRetries`. */
+/** All that `counts` can have, unless the run `hasRetries` or `hasDeletions`. */
 export const ENTRIES: readonly string[] = [
   ...Object.keys(WEIGHTS),
   'compaction',
@@ -78,6 +80,8 @@ export interface RunOptions {
   readonly hasCancels?: boolean;
   /** Users also resend refused writes, and cancel writes whose answers are lost. */
   readonly hasRetries?: boolean;
+  /** Users also delete notes, whose tasks are hidden from them at times. It excludes `hasRetries`. */
+  readonly hasDeletions?: boolean;
   /** Gets how often each operation has run, and what has become of the secrets. */
   readonly counts?: Record<string, number>;
 }
@@ -243,7 +247,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
     }
   }
 
-  const retries = new Retries({
+  const stage: RetryStage = {
     ...{ world, made, write, setOnline },
     random: new SeededRandom(seed, 'retries'),
     users: users.filter(({ reading }) => reading !== 'earlier'),
@@ -254,15 +258,27 @@ export async function runSeed(options: RunOptions): Promise<void> {
       lines.push(`${entry}: ${details}`);
       count(entry);
     },
+  };
+  const retries = new Retries(stage);
+  const deletions = new Deletions({
+    ...{ ...stage, textsFor },
+    addNote: (key, of) => world.result(onServer().publish(notes, { key, value: { of } })),
+    updateTask: (key, fields) => world.result(onServer().update(tasks, key, fields)),
   });
 
   try {
+    if (options.hasDeletions) {
+      await deletions.prepare();
+      await perform('backup', 0);
+      await world.wait(RETURN_MS);
+    }
     for (let step = 1; step <= STEPS; step++) {
       const name = random.pick(names);
       lines.push(`#${step} ${name}: ${await perform(name, step)}`);
       count(name);
       if (hasCancels && cancels.happens(0.2)) cancelOne();
       if (options.hasRetries) await retries.step(step);
+      if (options.hasDeletions) await deletions.step(step);
       await world.wait(STEP_MS);
       await check();
       noteReturns();
@@ -279,6 +295,7 @@ export async function runSeed(options: RunOptions): Promise<void> {
     await world.wait(STEP_MS);
     await check();
     const stored = await textsFor('an insider');
+    deletions.check(stored);
     for (const { text, isCancelled } of made)
       if (isCancelled && stored.has(text)) throw new Error(`${text} is cancelled, but stored`);
     for (const { user, id, text } of made.filter(({ isCancelled }) => !isCancelled)) {
