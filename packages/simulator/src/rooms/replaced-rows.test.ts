@@ -1,4 +1,4 @@
-/** Tests that the erasure of an author takes the earlier versions of rows that have come from a database without one. */
+/** Tests that the erasure of an author takes the earlier versions of rows that have come from a database, and may be anybody's. */
 import { topic } from '@odradek/client';
 import { utf8Encode } from '@odradek/protocol/core';
 import { defineApp } from '@odradek/rooms/app';
@@ -75,7 +75,7 @@ it.each([
   expect(onErased).not.toHaveBeenCalled();
 });
 
-it("takes another user's version only if plain SQL has changed the row of a table", async () => {
+it("takes another user's replaced version only in a table, where it may have merged changes", async () => {
   const { world, room, write, erase, stored } = await start();
   await write({ a: 'text of a', b: 'text of b' }, { author: 'bob' });
   await write({ c: 'text of c' }, { author: 'bob', isOfTable: false });
@@ -85,6 +85,20 @@ it("takes another user's version only if plain SQL has changed the row of a tabl
   await write({ c: '' }, { isOfTable: false });
   for (const value of ['text of d', ''])
     await world.result(room.publish(people, { key: 'd', value }));
-  expect(await erase()).toEqual({ isErased: true, records: 1, remaining: [] });
-  expect(await stored()).toEqual(['text of b', 'text of c', 'text of d']);
+  expect(await erase()).toEqual({ isErased: true, records: 2, remaining: [] });
+  expect(await stored()).toEqual(['text of c', 'text of d']);
+});
+
+it.each([
+  ['blanked', ''],
+  ['deleted', null],
+])("takes the text of a kept row that another user's change has %s", async (_, value) => {
+  const { world, write, stored } = await start();
+  await write({ a: 'text of a' }, { author: 'ann' });
+  // The bridge has merged Ann's insertion of b with Bob's change.
+  await write({ a: 'text of a, assigned', b: 'text of b', c: 'text of c' }, { author: 'bob' });
+  await write({ a: value, b: value }, { author: 'bob' });
+  const erasing = world.servers[0]!.server!.eraseAuthor('ann', { rows: { people: 'keep' } });
+  expect(await world.result(erasing)).toMatchObject({ isErased: true });
+  expect(await stored()).toEqual(['text of c']);
 });

@@ -1,6 +1,7 @@
 /**
- * A row that comes from a database by a copy, a reconciliation or plain SQL has no author, so it may be anybody's. Once such a
- * version is replaced or deleted, each erasure of an author takes it, with the other earlier versions of its row.
+ * A version of a row of a synced table may be anybody's, because the bridge merges changes and names only the author of the last.
+ * So may a row that the database has published without an author. Once such a version is replaced or deleted, each erasure of an
+ * author takes it, with the other earlier versions of its row.
  *
  * The store has no list of them, so this reads the log. The state topic notes how far, and the next erasure goes on from there.
  */
@@ -109,10 +110,7 @@ function erasedBelow(
   const present = row && new LogRecord({ room, row });
   const isOfTable = group?.table !== undefined || followedRows.has(client.topic, version);
   const isAnybodys =
-    author === null
-      ? isOfTable || isAnonymousChange(version) || isAnonymousChange(present)
-      : // A user's mutation writes the whole row of a table, with what plain SQL has removed from it since.
-        isOfTable && isAnonymousChange(present);
+    isOfTable || (author === null && (isAnonymousChange(version) || isAnonymousChange(present)));
   // The store drops old tombstones.
   return isAnybodys ? (present?.offset ?? offset + 1) : undefined;
 }
