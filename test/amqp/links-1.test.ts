@@ -25,6 +25,29 @@ const startAt = (address: string, start: unknown): rhea.ReceiverOptions => ({
   },
 });
 
+it.each(['/queues/mixed', '/topics/mixed-topic'])(
+  'keeps large and small messages of %s in order',
+  async (address) => {
+    const connection = await connect1(broker().amqp);
+    const many = numbered(5_000);
+    const sent = numbered(12).map((id, at) => ({
+      body: at % 3 === 0 ? [id, ...many] : id,
+      application_properties: { id, more: at % 2 === 0 ? many : 'few' },
+    }));
+    const { contexts } = await receive1(
+      connection,
+      address.includes('topics') ? startAt(address, 'first') : address,
+    );
+    expect(await send1(connection, address, sent)).toEqual(sent.map(() => 'accepted'));
+    await expect.poll(() => contexts.length).toBe(sent.length);
+    const got = contexts.map(({ message }) => ({
+      body: message!.body,
+      application_properties: message!.application_properties,
+    }));
+    expect(got).toEqual(sent);
+  },
+);
+
 describe('a queue', () => {
   it('is shared among its receivers', async () => {
     const connection = await connect1(broker().amqp);

@@ -41,6 +41,8 @@ export const PROPERTIES_MAX = 4_096;
 export const ITEM_BYTES = 64;
 /** The parts of a message that the server converts: all but a body of bytes or text. */
 export const CONVERTED_BYTES_MAX = MIB;
+/** The large messages that wait for their conversion on one server. A further one is converted in a single step. */
+export const UNCONVERTED_BYTES_MAX = 64 * MIB;
 /** The characters of an address of AMQP 1.0. */
 export const ADDRESS_LENGTH_MAX = 4_096;
 /** The steps for applying one selector to one message, or for routing one message. A step compares two characters. */

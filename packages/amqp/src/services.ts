@@ -4,6 +4,7 @@
  */
 import { WorkSlices, type Clock, type Logger, type Random } from '@odradek/ports';
 import type { Pool } from './connection/allowance.ts';
+import { Conversions } from './conversions.ts';
 import { QueueDesk } from './front/queue-desk.ts';
 import { INCOMPLETE_BYTES, OWNED_BYTES_MAX, STATE_BYTES } from './limits.ts';
 import { DeadLetterQueue } from './jms/dead-letter-queue.ts';
@@ -45,6 +46,7 @@ export interface Services extends AmqpServerOptions {
   readonly destinations: Destinations;
   readonly deadLetters: DeadLetterQueue;
   readonly work: WorkSlices;
+  readonly conversions: Conversions;
   readonly pools: { readonly incomplete: Pool; readonly state: Pool };
   /** The Kafka client with the server's own rights. */
   readonly client: KafkaClient;
@@ -93,6 +95,7 @@ export function createServices(options: AmqpServerOptions): Services {
     claims,
     destinations,
     work,
+    conversions: new Conversions(work),
     client,
     clients,
     definitions,

@@ -14,6 +14,7 @@ import { readFrame } from '../../../packages/amqp/src/v1/frames.ts';
 import { readMessage } from '../../../packages/amqp/src/v1/read-message.ts';
 import { writeMessage } from '../../../packages/amqp/src/v1/write-message.ts';
 import { ByteWriter } from '../../../packages/amqp/src/values/bytes.ts';
+import { atOnce } from '../../../packages/amqp/src/values/pace.ts';
 import { fuzz } from '../harness/fuzz.ts';
 import type { Outcome } from '../harness/target.ts';
 import { headers, methods } from '../inputs/amqp-091.ts';
@@ -27,7 +28,7 @@ const isRefusal = (error: Error): boolean =>
 function deliver(record: Parameters<typeof fromRecord>[0]): Outcome {
   try {
     const message = fromRecord(record);
-    writeMessage(new ByteWriter(), message);
+    atOnce(writeMessage(message));
     writeContent(new ByteWriter(), 1, 4096, message);
     return 'accepted';
   } catch (cause) {
@@ -63,7 +64,7 @@ fuzz(
     ...messages,
     budget,
     sizeMax: 60_000,
-    run: (bytes) => pass(readMessage(bytes)),
+    run: (bytes) => pass(atOnce(readMessage(bytes)).message),
     isRefusal,
   },
   ROUNDS,

@@ -4,6 +4,7 @@
  */
 import type { Logger, TimerHandle } from '@odradek/ports';
 import { utf8Encode } from '@odradek/protocol';
+import type { Conversion } from '../conversions.ts';
 import { AmqpError } from '../errors.ts';
 import { CLOSE_TIMEOUT_MS, COST_BYTES, HANDSHAKE_TIMEOUT_MS, LINKS_MAX } from '../limits.ts';
 import type { Services } from '../services.ts';
@@ -146,6 +147,30 @@ export class Peer implements Caller {
       this.state.give(COST_BYTES.link + bytes);
       this.#linkCount -= 1;
     };
+  }
+
+  /** Converts a message of the client. Later messages must wait if the result is a promise, to keep their order. */
+  convertIncoming<T, R>(conversion: Conversion<T, R>): R | Promise<R> {
+    const result = this.services.conversions.run(this, conversion);
+    if (!(result instanceof Promise)) return result;
+    this.socket.countUnstored(conversion.sizeBytes);
+    return result.finally(() => this.socket.countUnstored(-conversion.sizeBytes));
+  }
+
+  /** Converts a message for the client. Until `use` is called, the consumers of the connection have no credit. */
+  convertOutgoing<T>({ sizeBytes, begin, use }: Conversion<T, void>): void | Promise<void> {
+    let endHold = (): void => {};
+    const result = this.services.conversions.run(this, {
+      sizeBytes,
+      begin,
+      use(converted) {
+        endHold();
+        return use(converted);
+      },
+    });
+    if (!(result instanceof Promise)) return;
+    endHold = this.socket.hold();
+    return result.finally(endHold);
   }
 
   /** Counts a message until it is stored. `then` gets the result, or the error. */

@@ -19,6 +19,7 @@ export class Socket {
   readonly #output = new ByteWriter();
   #isFlushScheduled = false;
   #awaitsDrain = false;
+  #holdCount = 0;
   #unstoredBytes = 0;
   #wasFull = false;
   #isEnded = false;
@@ -34,7 +35,16 @@ export class Socket {
 
   /** While this is true, consumers get no further messages. */
   get isCongested(): boolean {
-    return this.#isEnded || this.#awaitsDrain || this.#output.length >= UNSENT_BYTES_MAX;
+    return (
+      this.#isEnded ||
+      this.#awaitsDrain ||
+      this.#holdCount > 0 ||
+      this.#output.length >= UNSENT_BYTES_MAX
+    );
+  }
+
+  get isEnded(): boolean {
+    return this.#isEnded;
   }
 
   /** While this is true, no further frames are read. */
@@ -53,6 +63,19 @@ export class Socket {
       void Promise.resolve().then(() => this.#flush());
     }
     return this.#output;
+  }
+
+  /** The socket counts as congested until the result is called for the first time. */
+  hold(): () => void {
+    let isHeld = true;
+    this.#holdCount += 1;
+    return () => {
+      if (!isHeld) return;
+      isHeld = false;
+      this.#holdCount -= 1;
+      // Not within this call, because the message of the caller comes first.
+      void Promise.resolve().then(() => this.onWritable());
+    };
   }
 
   received(): void {

@@ -1,5 +1,6 @@
 /** One consumer at its front. It holds the messages that the owner has given it until they are read and can be sent. */
-import { bytesOf, messageOf } from '../owner/entry.ts';
+import type { Decoded } from '../message/message.ts';
+import { bytesOf } from '../owner/entry.ts';
 import type { Assignment, MemberSpec } from '../owner/letters.ts';
 import type { Receiver } from '../queues/delivery.ts';
 import { readSome } from '../queues/read-positions.ts';
@@ -16,6 +17,8 @@ export class Outlet {
   /** Since when it has had messages but no credit. */
   blockedSinceMs: number | undefined;
   isReading = false;
+  /** The first waiting message is large, and its record is being converted. */
+  isConverting = false;
   readonly waiting: Assignment[] = [];
   #keptBytes = 0;
   #received = 0;
@@ -63,13 +66,13 @@ export class Outlet {
     this.waiting.push(assignment);
   }
 
-  /** The first waiting message must have its record. */
-  deliverFirst(): void {
+  deliverFirst({ message, sizeBytes }: Decoded): void {
     const { record, partition, offset, failures, isRedelivered } = this.waiting.shift()!;
     this.#keptBytes -= bytesOf(record!);
     this.receiver.deliver({
       ticket: { partition, offset },
-      message: messageOf(record!),
+      message,
+      sizeBytes,
       failures,
       isRedelivered,
     });

@@ -1,6 +1,7 @@
 /** The consumers of one queue on this server. It passes their credit and their settlements to the owner, wherever that is. */
 import type { Clock, TimerHandle, WorkSlices } from '@odradek/ports';
 import { AmqpError, asAmqpError } from '../errors.ts';
+import { decodeRecord } from '../message/from-record.ts';
 import { keyOf, positionOf } from '../owner/letters.ts';
 import type {
   Assignment,
@@ -14,6 +15,7 @@ import type {
 import type { Outcome, Receiver, Source } from '../queues/delivery.ts';
 import type { ReadRights } from '../queues/read-rights.ts';
 import type { User } from '../store/clients.ts';
+import { whileWanted } from '../values/pace.ts';
 import { Outlet } from './outlet.ts';
 
 export interface FrontOptions {
@@ -221,7 +223,7 @@ export class QueueFront implements Source {
     const { receiver, waiting } = outlet;
     const refusal = rights.refusalOf(receiver);
     if (refusal !== undefined) throw refusal;
-    if (waiting.length === 0) return false;
+    if (waiting.length === 0 || outlet.isConverting) return false;
     if (receiver.credit <= 0) {
       outlet.blockedSinceMs ??= clock.monotonicMs();
       this.#timer ??= clock.setTimeout(() => this.#unblock(), BLOCKED_MS_MAX);
@@ -232,8 +234,39 @@ export class QueueFront implements Source {
       if (!outlet.isReading) void this.#read(outlet);
       return false;
     }
-    outlet.deliverFirst();
-    return true;
+    const converting = this.#convertFirst(outlet);
+    if (converting === undefined) return true;
+    void this.#resumeAfter(outlet, converting);
+    return false;
+  }
+
+  /** Converts and delivers the first message. If the consumer has no credit by then, the message goes on waiting. */
+  #convertFirst(outlet: Outlet): void | Promise<void> {
+    const { receiver, waiting } = outlet;
+    const first = waiting[0]!;
+    const isWanted = (): boolean => waiting[0] === first;
+    return receiver.reader.convertOutgoing({
+      // The outlet has counted the record.
+      sizeBytes: 0,
+      begin: () => whileWanted(isWanted, decodeRecord(first.record!)),
+      use: (decoded) => {
+        const refusal = outlet.isConverting ? this.#options.rights.refusalOf(receiver) : undefined;
+        if (refusal !== undefined) throw refusal;
+        if (decoded !== undefined && isWanted() && receiver.credit > 0)
+          outlet.deliverFirst(decoded);
+      },
+    });
+  }
+
+  async #resumeAfter(outlet: Outlet, converting: Promise<void>): Promise<void> {
+    outlet.isConverting = true;
+    try {
+      await converting;
+    } catch (error) {
+      if (this.#outlets.get(outlet.receiver) === outlet) this.#end(outlet, asAmqpError(error));
+    }
+    outlet.isConverting = false;
+    this.wake(outlet.receiver);
   }
 
   async #read(outlet: Outlet): Promise<void> {

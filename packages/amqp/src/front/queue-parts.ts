@@ -6,7 +6,15 @@ import type { DefinitionLog } from '../store/definition-log.ts';
 /** What all queues of a server share. */
 export interface QueueParts extends Pick<
   OwnerContext,
-  'servers' | 'clients' | 'publisher' | 'deadLetters' | 'pool' | 'clock' | 'work' | 'logger'
+  | 'servers'
+  | 'clients'
+  | 'publisher'
+  | 'deadLetters'
+  | 'pool'
+  | 'clock'
+  | 'work'
+  | 'conversions'
+  | 'logger'
 > {
   readonly backend: Pick<Backend, 'rights'>;
   readonly definitions: DefinitionLog;

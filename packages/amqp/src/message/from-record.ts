@@ -5,11 +5,13 @@
  */
 import type { ConsumerRecord } from '@odradek/client';
 import { utf8Decode } from '@odradek/protocol';
+import { ITEM_BYTES } from '../limits.ts';
 import { textOf } from '../values/bytes.ts';
 import { ItemBudget } from '../values/item-budget.ts';
-import { fromJson, type Json, type Shape } from '../values/json-form.ts';
-import type { Value } from '../values/value.ts';
-import type { Body, Field, Message } from './message.ts';
+import { fromJson, isPlain, plainFromJson, type Json, type Shape } from '../values/json-form.ts';
+import { Pace, atOnce, type Stepwise } from '../values/pace.ts';
+import { list, type Value } from '../values/value.ts';
+import type { Body, Decoded, Field, Message } from './message.ts';
 import {
   ANNOTATION,
   BINARY_KEY,
@@ -34,30 +36,53 @@ const BODY_KINDS: ReadonlySet<string> = new Set<Body['kind']>([
 const NO_TYPES: ReadonlyMap<string, Shape> = new Map();
 /** These two fields may have one of several types. A client cannot decode another field with an unusual type. */
 const IDS: ReadonlySet<Field> = new Set(['message-id', 'correlation-id']);
+/** A message keeps the types of its body as parsed JSON, which can need this many times the bytes of the text. */
+const PARSED_JSON_FACTOR = 16;
+/** Headers with this many bytes together are converted in a millisecond or two. */
+const SHORT_HEADERS_BYTES_MAX = 4_096;
+const LEFT_OUT = list([]);
 
-export function fromRecord(
+export const fromRecord = (record: StoredRecord): Message => atOnce(decodeRecord(record)).message;
+
+/**
+ * For selectors and for the decisions of a queue, which look only at scalar values. If the headers are long, an empty
+ * list stands in for each structured value.
+ */
+export function outlineOf(record: StoredRecord): Message {
+  const bytes = record.headers.reduce((sum, { value }) => sum + (value?.length ?? 0), 0);
+  return atOnce(decodeRecord(record, bytes > SHORT_HEADERS_BYTES_MAX)).message;
+}
+
+export function* decodeRecord(
   { key, value, headers }: StoredRecord,
-  items = ItemBudget.forStored(),
-): Message {
-  const types = typesIn(headers.find((it) => it.key === TYPES)?.value);
+  isOutline = false,
+): Stepwise<Decoded> {
+  const items = ItemBudget.forStored();
+  const pace = new Pace();
+  const typesBytes = headers.find((it) => it.key === TYPES)?.value;
+  if (pace.endsStep(typesBytes?.length)) yield;
+  const types = typesIn(typesBytes);
+  let sizeBytes = 1 + (key?.length ?? 0) + (value?.length ?? 0);
   const fields = new Map<Field, Value>();
   const properties = new Map<string, Value>();
   const annotations = new Map<string, Value>();
   const footer = new Map<string, Value>();
   let kind: string | undefined;
   for (const { key: name, value: bytes } of headers) {
+    const length = bytes?.length ?? 0;
+    sizeBytes += ITEM_BYTES + name.length + length * (name === TYPES ? PARSED_JSON_FACTOR : 1);
+    if (pace.endsStep(length)) yield;
     if (name === TYPES) continue;
     if (name === BODY) {
       kind = bytes === null ? undefined : utf8Decode(bytes);
       continue;
     }
     const field = fieldOf(name);
-    const shape = field === undefined || IDS.has(field) ? types.get(name) : undefined;
-    const typed = typedValue(
-      bytes,
-      shape ?? (field === undefined ? 'string' : FIELD_TYPES[field]),
-      items,
-    );
+    const named = field === undefined || IDS.has(field) ? types.get(name) : undefined;
+    const shape = named ?? (field === undefined ? 'string' : FIELD_TYPES[field]);
+    let typed: Value | undefined;
+    if (bytes === null || isPlain(shape)) typed = plainValue(bytes, shape as string);
+    else typed = isOutline ? LEFT_OUT : yield* structuredValue(bytes, shape, items, pace);
     const item = typed === undefined ? (textOf(bytes!) ?? bytes) : typed;
     if (field !== undefined && typed !== undefined) fields.set(field, typed);
     else if (name.startsWith(ANNOTATION)) annotations.set(name.slice(ANNOTATION.length), item);
@@ -69,7 +94,14 @@ export function fromRecord(
     if (groupId === undefined) annotations.set(BINARY_KEY, key);
     else fields.set('group-id', groupId);
   }
-  return { fields, properties, annotations, footer, body: bodyOf(value, kind, types.get(BODY)) };
+  const message = {
+    fields,
+    properties,
+    annotations,
+    footer,
+    body: bodyOf(value, kind, types.get(BODY)),
+  };
+  return { message, sizeBytes: sizeBytes + items.memoryBytes };
 }
 
 function fieldOf(header: string): Field | undefined {
@@ -95,13 +127,30 @@ function typesIn(bytes: Uint8Array | null | undefined): ReadonlyMap<string, Shap
 }
 
 /** Returns undefined if the bytes are not a value of this shape. */
-function typedValue(bytes: Uint8Array | null, shape: Shape, items: ItemBudget): Value | undefined {
+function plainValue(bytes: Uint8Array | null, shape: string): Value | undefined {
   if (bytes === null || shape === 'binary') return bytes;
   const text = textOf(bytes);
   if (text === undefined || shape === 'string') return text;
-  const isJson = typeof shape !== 'string' || shape === 'boolean';
   try {
-    return fromJson(isJson ? (JSON.parse(text) as Json) : text, shape, items);
+    return plainFromJson(shape === 'boolean' ? (JSON.parse(text) as Json) : text, shape);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns undefined if the bytes are not a value of this shape. */
+function* structuredValue(
+  bytes: Uint8Array,
+  shape: Shape,
+  items: ItemBudget,
+  pace: Pace,
+): Stepwise<Value | undefined> {
+  const text = textOf(bytes);
+  if (text === undefined) return undefined;
+  try {
+    const json = typeof shape === 'string' ? text : (JSON.parse(text) as Json);
+    if (pace.endsStep(text.length)) yield;
+    return yield* fromJson(json, shape, items, pace);
   } catch {
     return undefined;
   }

@@ -58,6 +58,16 @@ export interface Message {
   readonly annotations: Table;
   readonly footer: Table;
   readonly body: Body;
+  /** The structured values that have been converted for the record already (to-record.ts). */
+  readonly headerValues?: ReadonlyMap<Value, HeaderValue>;
+}
+
+export type HeaderValue = readonly [Uint8Array | null, Shape];
+
+export interface Decoded {
+  readonly message: Message;
+  /** The memory of its bytes and of its decoded items. */
+  readonly sizeBytes: number;
 }
 
 /** The annotations for the exchange and the routing key with which a message was published. RabbitMQ uses the same. */

@@ -3,7 +3,8 @@ import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readMessage } from '../v1/read-message.ts';
 import { writeMessage } from '../v1/write-message.ts';
-import { ByteReader, ByteWriter } from '../values/bytes.ts';
+import { ByteReader } from '../values/bytes.ts';
+import { atOnce } from '../values/pace.ts';
 import { readValue } from '../values/read-value.ts';
 import { NO_VALUES, described, list, mapOf, type Value } from '../values/value.ts';
 import { encodeValue } from '../values/write-value.ts';
@@ -48,11 +49,8 @@ const table = fc.array(fc.tuple(names, value), { maxLength: 4 }).map((entries) =
 const stored = (message: Message): Message =>
   fromRecord(toRecord(message) as Parameters<typeof fromRecord>[0]);
 
-function encoded(message: Message): Uint8Array {
-  const writer = new ByteWriter();
-  writeMessage(writer, message);
-  return writer.take();
-}
+const encoded = (message: Message): Uint8Array => atOnce(writeMessage(message));
+const decoded = (bytes: Uint8Array): Message => atOnce(readMessage(bytes)).message;
 
 describe('a value', () => {
   it('is decoded as it was encoded', async () => {
@@ -88,7 +86,7 @@ describe('a message in a record', () => {
   it('keeps the encoding of a typed body', async () => {
     await fc.assert(
       fc.property(value, (body) => {
-        const message = readMessage(encodeValue(described(AMQP_VALUE, body)));
+        const message = decoded(encodeValue(described(AMQP_VALUE, body)));
         expect(encoded(stored(message))).toEqual(encoded(message));
       }),
     );
@@ -96,7 +94,7 @@ describe('a message in a record', () => {
 
   it('has a map as plain JSON', () => {
     const body = mapOf([['items', list([{ type: 'int', value: 2 }, 'tea'])]]);
-    const record = toRecord(readMessage(encodeValue(described(AMQP_VALUE, body))));
+    const record = toRecord(decoded(encodeValue(described(AMQP_VALUE, body))));
     expect(utf8Decode(record.value!)).toBe('{"items":[2,"tea"]}');
   });
 });
@@ -146,7 +144,7 @@ describe('a record of a Kafka client', () => {
     await fc.assert(
       fc.property(
         record,
-        (given) => void expect(readMessage(encoded(fromRecord(given)))).toHaveProperty('body'),
+        (given) => void expect(decoded(encoded(fromRecord(given)))).toHaveProperty('body'),
       ),
     );
   });

@@ -5,9 +5,16 @@
  */
 import type { ProducerRecord } from '@odradek/client';
 import { utf8Encode, type HeaderInput } from '@odradek/protocol';
-import { toJson, type Shape } from '../values/json-form.ts';
-import type { Value } from '../values/value.ts';
-import { HEADER_FIELDS, PROPERTY_FIELDS, type Field, type Message } from './message.ts';
+import { plainToJson, toJson, type Json, type Shape } from '../values/json-form.ts';
+import { Pace, atOnce, type Stepwise } from '../values/pace.ts';
+import { isCompound, isTyped, type Value } from '../values/value.ts';
+import {
+  HEADER_FIELDS,
+  PROPERTY_FIELDS,
+  type Field,
+  type HeaderValue,
+  type Message,
+} from './message.ts';
 
 export const PREFIX = 'amqp.';
 export const ANNOTATION = 'amqp.annotation.';
@@ -26,12 +33,26 @@ export const FIELD_TYPES: Readonly<Record<Field, string>> = {
   ...PROPERTY_FIELDS,
 };
 
+/** Does the costly part of `toRecord` in advance, because a message must be stored in one step to keep its place. */
+export function* withHeaderValues(message: Message, pace: Pace): Stepwise<Message> {
+  const { fields, properties, annotations, footer } = message;
+  let headerValues: Map<Value, HeaderValue> | undefined;
+  for (const table of [fields, properties, annotations, footer])
+    for (const value of table.values()) {
+      if (!isCompound(value) && !(isTyped(value) && value.type === 'encoded')) continue;
+      const [json, shape] = yield* toJson(value, pace);
+      headerValues ??= new Map();
+      headerValues.set(value, [bytesOf(json), shape]);
+    }
+  return headerValues === undefined ? message : { ...message, headerValues };
+}
+
 export function toRecord(message: Message): ProducerRecord {
   const { fields, properties, annotations, footer, body } = message;
   const headers: HeaderInput[] = [{ key: BODY, value: utf8Encode(body.kind) }];
   const types: [string, Shape][] = body.shape === undefined ? [] : [[BODY, body.shape]];
   const add = (key: string, value: Value, usualType = 'string'): void => {
-    const [bytes, shape] = headerValueOf(value);
+    const [bytes, shape] = message.headerValues?.get(value) ?? headerValueOf(value);
     headers.push({ key, value: bytes });
     if (shape !== usualType && value !== null) types.push([key, shape]);
   };
@@ -53,8 +74,11 @@ export function toRecord(message: Message): ProducerRecord {
 }
 
 /** Bytes stay as they are, strings lose their quotes, and all other values become JSON. */
-function headerValueOf(value: Value): readonly [Uint8Array | null, Shape] {
+function headerValueOf(value: Value): HeaderValue {
   if (value === null || value instanceof Uint8Array) return [value, 'binary'];
-  const [json, shape] = toJson(value);
-  return [utf8Encode(typeof json === 'string' ? json : JSON.stringify(json)), shape];
+  const [json, shape] = plainToJson(value) ?? atOnce(toJson(value, new Pace()));
+  return [bytesOf(json), shape];
 }
+
+const bytesOf = (json: Json): Uint8Array =>
+  utf8Encode(typeof json === 'string' ? json : JSON.stringify(json));

@@ -1,4 +1,5 @@
 import type { Clock, Logger, WorkSlices } from '@odradek/ports';
+import type { Conversions } from '../conversions.ts';
 import type { AmqpError } from '../errors.ts';
 import type { DeadLetterQueue } from '../jms/dead-letter-queue.ts';
 import type { ServerLog } from '../servers/server-log.ts';
@@ -22,6 +23,7 @@ export interface OwnerContext {
   readonly pool: RecordPool;
   readonly clock: Clock;
   readonly work: WorkSlices;
+  readonly conversions: Conversions;
   readonly logger: Logger;
   /** The user with whose rights and quotas the owner reads: a consumer on its server, or else who has declared the queue. */
   readonly reader: () => User;

@@ -2,10 +2,11 @@
 import type { TimerHandle } from '@odradek/ports';
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { OPEN_MESSAGES_MAX } from '../limits.ts';
+import { outlineOf } from '../message/from-record.ts';
 import type { DeathReason } from '../queues/dead-letters.ts';
 import { NORMAL, hasTwoPriorities, isSorted } from '../store/priorities.ts';
 import type { OwnerContext } from './context.ts';
-import { messageOf, type Entry } from './entry.ts';
+import type { Entry } from './entry.ts';
 import type { Intake } from './intake.ts';
 import type { Member, Members } from './members.ts';
 import type { OpenMessages } from './open-messages.ts';
@@ -187,7 +188,7 @@ export class Dealer {
     try {
       if (
         members.belongsToOther(member, entry) ||
-        member.selector?.(messageOf(entry.record!)) === false
+        member.selector?.(outlineOf(entry.record!)) === false
       ) {
         members.refuse(member, entry);
         if (context.pool.bytesLeft <= 0) entry.forget(context.pool);

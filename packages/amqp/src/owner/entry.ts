@@ -1,11 +1,10 @@
 /** A message that the owner has taken from the share group, and that is not finished. Its record stays in the topic. */
 import { murmur2, type ReadRecord } from '@odradek/client';
 import { closesGroup, deliveryTimeOf, isJmsMessage } from '../jms/annotations.ts';
-import { fromRecord } from '../message/from-record.ts';
-import { expiryOf, type Message } from '../message/message.ts';
+import { outlineOf } from '../message/from-record.ts';
+import { expiryOf } from '../message/message.ts';
 import type { Queue } from '../store/definitions.ts';
 import { hasTwoPriorities, priorityOf } from '../store/priorities.ts';
-import { ItemBudget } from '../values/item-budget.ts';
 import { numberIn } from '../values/value.ts';
 import { keyOf, type Position } from './letters.ts';
 
@@ -60,7 +59,7 @@ export class Entry implements Position {
     const decides = (name: string): boolean =>
       DECIDING_HEADER.test(name) || (hasPriorities && name === PRIORITY_HEADER);
     if (headers.some((header) => decides(header.key))) {
-      const message = messageOf(record);
+      const message = outlineOf(record);
       const { fields } = message;
       this.expiresAtMs = expiryOf(message, timestampMs, messageTtlMs);
       this.priority = priorityOf(queue, message);
@@ -88,9 +87,6 @@ export class Entry implements Position {
     return record;
   }
 }
-
-export const messageOf = (record: ReadRecord): Message =>
-  fromRecord(record, ItemBudget.forStored());
 
 export const bytesOf = ({ key, value, headers }: ReadRecord): number =>
   headers.reduce(

@@ -1,14 +1,21 @@
 /** Moves messages to the dead-letter exchange of their queue, in order. A message is finished only when its copy is stored. */
 import type { ReadRecord } from '@odradek/client';
-import { backoffMs, type Backoff, type Clock, type Logger, type TimerHandle } from '@odradek/ports';
+import { backoffMs } from '@odradek/ports';
+import type { Backoff, Clock, Logger, TimerHandle, WorkSlices } from '@odradek/ports';
+import { DONE, runInOrder } from '../connection/commands.ts';
+import type { Conversions } from '../conversions.ts';
 import { asAmqpError } from '../errors.ts';
+import { decodeRecord } from '../message/from-record.ts';
+import type { Message } from '../message/message.ts';
+import { withHeaderValues } from '../message/to-record.ts';
 import type { DeathReason } from '../queues/dead-letters.ts';
 import type { User } from '../store/clients.ts';
 import type { Queue } from '../store/definitions.ts';
 import type { Publisher } from '../store/publisher.ts';
 import { localName, prefixIn } from '../store/virtual-hosts.ts';
+import { Pace, type Stepwise } from '../values/pace.ts';
 import type { OwnerContext } from './context.ts';
-import { messageOf, type Entry } from './entry.ts';
+import type { Entry } from './entry.ts';
 
 export interface UndertakerOptions {
   readonly queue: Queue;
@@ -16,6 +23,8 @@ export interface UndertakerOptions {
   readonly deadLetters: OwnerContext['deadLetters'];
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly work: WorkSlices;
+  readonly conversions: Conversions;
   readonly reader: () => User;
   readonly read: (entries: readonly Entry[]) => Promise<Map<Entry, ReadRecord | undefined>>;
   readonly finish: (entry: Entry) => void;
@@ -94,9 +103,7 @@ export class Undertaker {
       while (this.#waiting.size > 0) {
         const batch: Entry[] = [];
         for (const entry of this.#waiting.keys()) if (batch.push(entry) === BATCH_MAX) break;
-        const moves = Array.from(await read(batch), ([entry, record]) => this.#move(entry, record));
-        await Promise.allSettled(moves);
-        await Promise.all(moves);
+        await this.#moveAll([...(await read(batch))]);
         this.#failures = 0;
       }
     } catch (error) {
@@ -112,27 +119,52 @@ export class Undertaker {
     }
   }
 
+  async #moveAll(records: (readonly [Entry, ReadRecord | undefined])[]): Promise<void> {
+    const { work, conversions } = this.#options;
+    const moves: Promise<void>[] = [];
+    const begun = runInOrder(work, () => {
+      const [entry, record] = records.shift() ?? [];
+      if (entry === undefined) return DONE;
+      return conversions.run(this, {
+        // The size of a batch limits the records.
+        sizeBytes: 0,
+        begin: () => messageOf(record),
+        use: (message) => {
+          const move = this.#move(entry, message);
+          // The failure is reported below.
+          move.catch(() => {});
+          moves.push(move);
+        },
+      });
+    });
+    await begun.finally(() => Promise.allSettled(moves));
+    await Promise.all(moves);
+  }
+
   /** As in RabbitMQ, the rights of the user who has declared the queue count. A gateway does not have that user's login. */
-  async #move(entry: Entry, record: ReadRecord | undefined): Promise<void> {
-    const { queue, deadLetters, reader, finish } = this.#options;
+  async #move(entry: Entry, message: Message | undefined): Promise<void> {
+    const { queue, publisher, deadLetters, reader, finish } = this.#options;
     const reason = this.#waiting.get(entry)?.reason;
     if (reason === undefined) return;
-    if (record !== undefined && queue.settings.deadLetterExchange === undefined)
-      await deadLetters.store(messageOf(record), reason, {
+    if (message !== undefined && queue.settings.deadLetterExchange === undefined)
+      await deadLetters.store(message, reason, {
         address: `queue://${localName(queue.name)}`,
         prefix: prefixIn(queue.name),
         user: reader(),
       });
-    else if (record !== undefined)
-      await this.#store(queue.declaredBy!, record, reason).catch((error: unknown) => {
-        if (asAmqpError(error).kind !== 'access-refused') throw error;
-        return this.#store(reader(), record, reason);
-      });
+    else if (message !== undefined)
+      await publisher
+        .storeDeadLetter(queue.declaredBy!, queue, message, reason)
+        .catch((error: unknown) => {
+          if (asAmqpError(error).kind !== 'access-refused') throw error;
+          return publisher.storeDeadLetter(reader(), queue, message, reason);
+        });
     if (this.#waiting.delete(entry)) finish(entry);
   }
+}
 
-  #store(user: User, record: ReadRecord, reason: DeathReason): Promise<void> {
-    const { queue, publisher } = this.#options;
-    return publisher.storeDeadLetter(user, queue, messageOf(record), reason);
-  }
+function* messageOf(record: ReadRecord | undefined): Stepwise<Message | undefined> {
+  if (record === undefined) return undefined;
+  const { message } = yield* decodeRecord(record);
+  return yield* withHeaderValues(message, new Pace());
 }

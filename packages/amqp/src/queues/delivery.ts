@@ -2,8 +2,9 @@
  * Defines `Delivery` and `Receiver`. A delivery is a message that the server has taken from a queue or a topic. A
  * receiver is an AMQP consumer that gets such messages.
  */
+import type { Conversion } from '../conversions.ts';
 import type { AmqpError } from '../errors.ts';
-import type { Message } from '../message/message.ts';
+import type { Decoded } from '../message/message.ts';
 import type { Selector } from '../selector/selector.ts';
 import type { Lease } from '../store/clients.ts';
 
@@ -20,10 +21,9 @@ export interface Position {
   readonly offset: number;
 }
 
-export interface Delivery {
+export interface Delivery extends Decoded {
   /** For `settle`. Keep only this, so that a queue's unacknowledged messages need no memory. */
   readonly ticket: Position;
-  readonly message: Message;
   /** The earlier deliveries that have failed. */
   readonly failures: number;
   /** Whether a consumer may have had the message before. */
@@ -57,6 +57,8 @@ export interface Reader {
   readonly lease: Lease;
   /** Ends the connection if its login has ended. */
   checkLogin(): void;
+  /** If the result is a promise, the receivers of the connection have no credit until `use` is called. */
+  convertOutgoing<T>(conversion: Conversion<T, void>): void | Promise<void>;
 }
 
 /** A consumer of AMQP 0-9-1, or a link of AMQP 1.0 on which the server sends. */

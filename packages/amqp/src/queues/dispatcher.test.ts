@@ -3,11 +3,13 @@ import { WorkSlices } from '@odradek/ports';
 import { ManualClock } from '@odradek/ports/testing';
 import { utf8Decode, utf8Encode } from '@odradek/protocol';
 import { expect, it } from 'vitest';
+import { Conversions } from '../conversions.ts';
+import { decodeRecord } from '../message/from-record.ts';
 import type { Message } from '../message/message.ts';
+import { atOnce } from '../values/pace.ts';
 import type { Delivery, Receiver } from './delivery.ts';
 import { Dispatcher } from './dispatcher.ts';
 import type { Feed, Taken } from './feed.ts';
-import { HeldMessages } from './held-messages.ts';
 import { ReadRights } from './read-rights.ts';
 
 const takenOf = (text: string, headers: Readonly<Record<string, string>> = {}): Taken => {
@@ -23,7 +25,7 @@ const takenOf = (text: string, headers: Readonly<Record<string, string>> = {}): 
 const textOf = ({ body }: Message): string => utf8Decode(body.bytes!);
 
 /** Each use of a selector takes 10 ms. */
-function setUp(texts: readonly string[]) {
+function setUp(texts: readonly string[], headersOf?: (text: string) => Record<string, string>) {
   const clock = new ManualClock();
   let workedMs = 0;
   const work = new WorkSlices({
@@ -32,7 +34,7 @@ function setUp(texts: readonly string[]) {
     setTimeout: (callback) => clock.setTimeout(callback, 1),
     clearTimeout: (timer) => clock.clearTimeout(timer),
   });
-  const records = texts.map((text) => takenOf(text));
+  const records = texts.map((text) => takenOf(text, headersOf?.(text)));
   const feed = {
     isShared: true,
     take: () => records.shift(),
@@ -47,6 +49,7 @@ function setUp(texts: readonly string[]) {
     rights: new ReadRights(rights, 'topic', undefined),
     clock,
     work,
+    conversions: new Conversions(work),
     lingerMs: 1e9,
     onClosing() {},
   });
@@ -97,6 +100,14 @@ it('keeps the order for a consumer that gets credit in the middle of a round', a
   expect(late.got).toEqual(numbered('a'));
 });
 
+it('keeps the order if some messages are converted in several steps', async () => {
+  const long = { long: 'a'.repeat(200_000) };
+  const { attach, runSlices } = setUp(numbered('a'), (text) => (text.endsWith('3') ? long : {}));
+  const { got } = attach('a', 100);
+  await runSlices(200);
+  expect(got).toEqual(numbered('a'));
+});
+
 it('delivers nothing more when the right ends in the middle of a round', async () => {
   const { attach, runSlices, withdrawRight } = setUp(numbered('a'));
   const { got } = attach('a', 100);
@@ -111,7 +122,7 @@ it('delivers nothing more when the right ends in the middle of a round', async (
 it('opens a stored array of items without bytes, and counts its memory', () => {
   // Version 0.1.0 has stored such properties: an array of 249,000 numbers in ten bytes.
   const taken = takenOf('', { zeros: '8AAAAAUAA8yoQw==', 'amqp.types': '{"zeros":"amqp"}' });
-  const { message, sizeBytes } = new HeldMessages().add(taken);
+  const { message, sizeBytes } = atOnce(decodeRecord(taken.record));
   expect(message.properties.get('zeros')).toHaveProperty('items.length', 249_000);
   expect(sizeBytes).toBeGreaterThan(249_000 * 8);
 });

@@ -3,8 +3,11 @@
  * server. Queues have an owner instead (owner/queue-owner.ts).
  */
 import type { Clock, TimerHandle, WorkSlices } from '@odradek/ports';
+import type { Conversions } from '../conversions.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';
+import { decodeRecord } from '../message/from-record.ts';
 import type { Message } from '../message/message.ts';
+import { whileWanted } from '../values/pace.ts';
 import { ConsumerRotation, type Choice } from './consumer-rotation.ts';
 import type { DeathReason } from './dead-letters.ts';
 import type { Outcome, Position, Receiver, Source } from './delivery.ts';
@@ -22,6 +25,7 @@ export interface DispatcherOptions {
   readonly rights: ReadRights;
   readonly clock: Clock;
   readonly work: WorkSlices;
+  readonly conversions: Conversions;
   /** For how long the dispatcher stays without consumers. */
   readonly lingerMs: number;
   /** Called once, when the dispatcher begins to close. The promise resolves when the feed is closed. */
@@ -40,6 +44,8 @@ export class Dispatcher implements Source {
   /** A round offers each waiting message once. Other work may run in the middle of a round. */
   #isInRound = false;
   #needsRound = false;
+  /** A large message has left the feed, and is not held yet. No later one is taken meanwhile. */
+  #isConverting = false;
   #idleTimer: TimerHandle | undefined;
   #closed: Promise<void> | undefined;
 
@@ -116,7 +122,7 @@ export class Dispatcher implements Source {
   }
 
   async readyCount(receiver?: Receiver): Promise<number> {
-    const backlog = await this.feed.backlog();
+    const backlog = (await this.feed.backlog()) + Number(this.#isConverting);
     return backlog + (receiver === undefined ? this.#waiting.size : this.#waiting.readyCount);
   }
 
@@ -229,26 +235,43 @@ export class Dispatcher implements Source {
     }
   }
 
-  /** Returns false if no message is wanted, or if the feed has none. */
+  /** Returns false if no message is wanted, if the feed has none, or if the message needs further steps. */
   #takeNext(nowMs: number): boolean {
-    const isWanted = this.#held.room > 0 && this.#receivers.hasCredit;
-    const delivery = isWanted ? this.#take() : undefined;
-    if (delivery === undefined) return false;
+    const isWanted = !this.#isConverting && this.#held.room > 0 && this.#receivers.hasCredit;
+    const taken = isWanted ? this.#take() : undefined;
+    if (taken === undefined) return false;
+    const converting = this.#options.conversions.run(this, {
+      // The feed has counted the record.
+      sizeBytes: 0,
+      begin: () => whileWanted(() => !this.isClosed, decodeRecord(taken.record)),
+      use: (decoded) => {
+        this.#isConverting = false;
+        if (decoded !== undefined && !this.isClosed)
+          this.#place(this.#held.add(taken, decoded), nowMs);
+      },
+    });
+    if (!(converting instanceof Promise)) return true;
+    this.#isConverting = true;
+    converting.then(
+      () => this.wake(),
+      (error: unknown) => void this.close(asAmqpError(error)),
+    );
+    return false;
+  }
+
+  #place(delivery: Held, nowMs: number): void {
     if (delivery.expiresAtMs <= nowMs) this.#drop(delivery, 'expired');
     else if (delivery.deliverAtMs <= nowMs) this.#waiting.add(delivery);
     else if (this.feed.isBrowsing === true) this.#finish(delivery, 'accepted');
     else this.#waiting.delay(delivery);
-    return true;
   }
 
-  #take(): Held | undefined {
-    let taken: Taken | undefined;
+  #take(): Taken | undefined {
     try {
-      taken = this.isClosed ? undefined : this.feed.take();
+      return this.isClosed ? undefined : this.feed.take();
     } catch (error) {
-      void this.close(asAmqpError(error));
+      return void this.close(asAmqpError(error));
     }
-    return taken && this.#held.add(taken);
   }
 
   /** If the dead letter cannot be stored, the consumers end, and the message stays in the subscription. */
@@ -298,7 +321,7 @@ export class Dispatcher implements Source {
 
   #releaseWaiting(): void {
     for (let taken = this.#take(); taken !== undefined; taken = this.#take())
-      this.#waiting.add(taken);
+      this.feed.finish(taken, 'released');
     for (const delivery of this.#waiting.takeAll()) this.#finish(delivery, 'released');
   }
 }

@@ -3,6 +3,7 @@
  * brokers can check that user's ACLs.
  */
 import type { Clock, Logger, WorkSlices } from '@odradek/ports';
+import type { Conversions } from '../conversions.ts';
 import type { AmqpError } from '../errors.ts';
 import type { Backend, Clients, Lease } from '../store/clients.ts';
 import type { Queue } from '../store/definitions.ts';
@@ -22,6 +23,7 @@ export interface DispatcherParts {
   readonly clients: Clients;
   readonly clock: Clock;
   readonly work: WorkSlices;
+  readonly conversions: Conversions;
   readonly logger: Logger;
 }
 
@@ -135,7 +137,7 @@ export class Dispatchers {
     lingerMs: number,
     open: (own: Lease) => Promise<Opened>,
   ): Promise<Dispatcher> {
-    const { backend, clients, clock, work } = this.#parts;
+    const { backend, clients, clock, work, conversions } = this.#parts;
     const key = `${topic}/${name}`;
     const userName = lease.user.name;
     // A pattern finds only the topics that the user may read.
@@ -165,7 +167,15 @@ export class Dispatchers {
         () => opened.feed.topics ?? [topic],
         opened.group,
       );
-      const dispatcher = new Dispatcher({ ...opened, rights, clock, work, lingerMs, onClosing });
+      const dispatcher = new Dispatcher({
+        ...opened,
+        rights,
+        clock,
+        work,
+        conversions,
+        lingerMs,
+        onClosing,
+      });
       const entry: Entry = { name, userName, dispatcher };
       this.#byTopic.set(topic, (this.#byTopic.get(topic) ?? new Set()).add(entry));
       this.#openCount += 1;

@@ -1,13 +1,10 @@
 /**
- * Converts Kafka records to the messages that a dispatcher (dispatcher.ts) delivers to AMQP consumers. Also tracks the
- * number and total size of the unacknowledged messages, so that the dispatcher can limit how many it holds in memory.
+ * Keeps the messages that a dispatcher (dispatcher.ts) delivers to AMQP consumers. Also tracks the number and total
+ * size of the unacknowledged messages, so that the dispatcher can limit how many it holds in memory.
  */
 import { deliveryTimeOf } from '../jms/annotations.ts';
-import { HELD_BYTES_MAX, ITEM_BYTES } from '../limits.ts';
-import { fromRecord } from '../message/from-record.ts';
-import { expiryOf } from '../message/message.ts';
-import { TYPES } from '../message/to-record.ts';
-import { ItemBudget } from '../values/item-budget.ts';
+import { HELD_BYTES_MAX } from '../limits.ts';
+import { expiryOf, type Decoded } from '../message/message.ts';
 import { numberIn } from '../values/value.ts';
 import type { Delivery, Position } from './delivery.ts';
 import type { Taken } from './feed.ts';
@@ -16,14 +13,11 @@ import type { Taken } from './feed.ts';
 const HELD_MAX = 10_000;
 /** The size that is assumed until a message has arrived. */
 const FIRST_SIZE_BYTES = 64 * 1024;
-/** A message keeps the types of its body as parsed JSON, which can need this many times the bytes of the text. */
-const PARSED_JSON_FACTOR = 16;
 
 export interface Held extends Delivery {
   readonly taken: Taken;
   /** Grows in the order in which the messages were taken. A message that is delivered again keeps its place. */
   readonly number: number;
-  readonly sizeBytes: number;
   readonly expiresAtMs: number;
   readonly deliverAtMs: number;
   failures: number;
@@ -49,14 +43,8 @@ export class HeldMessages {
     return this.#byTicket.get(ticket)!;
   }
 
-  add(taken: Taken): Held {
+  add(taken: Taken, { message, sizeBytes }: Decoded): Held {
     const { record, deliveryCount } = taken;
-    const items = ItemBudget.forStored();
-    const message = fromRecord(record, items);
-    let sizeBytes = 1 + (record.key?.length ?? 0) + (record.value?.length ?? 0) + items.memoryBytes;
-    for (const { key, value } of record.headers)
-      sizeBytes +=
-        ITEM_BYTES + key.length + (value?.length ?? 0) * (key === TYPES ? PARSED_JSON_FACTOR : 1);
     this.count += 1;
     this.#bytes += sizeBytes;
     this.#averageBytes += (sizeBytes - this.#averageBytes) / 8;

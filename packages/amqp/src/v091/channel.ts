@@ -12,7 +12,7 @@ import { ItemBudget } from '../values/item-budget.ts';
 import type { Table } from '../values/value.ts';
 import type { ChannelContext } from './channel-context.ts';
 import { Consumers } from './consumers.ts';
-import { bodySizeOf, readContent, writeContent } from './content.ts';
+import { bodySizeOf, decodeContent, readContent, writeContent } from './content.ts';
 import { declare, isDeclaration } from './declarations.ts';
 import { FrameType, closeArguments, endsConnection, readMethod, writeMethod } from './frames.ts';
 import type { Frame } from './frames.ts';
@@ -158,13 +158,11 @@ export class Channel implements ChannelContext {
     header: Uint8Array,
     body: Uint8Array,
   ): void | Promise<void> {
-    const items = ItemBudget.forInput(header);
-    const message = readContent(header, body, items);
-    return this.#publishing.publish(
-      method,
-      message,
-      header.length + body.length + items.memoryBytes,
-    );
+    return this.peer.convertIncoming({
+      sizeBytes: header.length + body.length,
+      begin: () => decodeContent(header, body),
+      use: ({ message, sizeBytes }) => this.#publishing.publish(method, message, sizeBytes),
+    });
   }
 
   #handle(method: Method, encoded: Uint8Array): void | Promise<void> {

@@ -8,11 +8,14 @@ import {
   LONG_TTL,
   ttlMsOf,
   withFewProperties,
+  type Decoded,
   type Field,
   type Message,
 } from '../message/message.ts';
+import { withHeaderValues } from '../message/to-record.ts';
 import { ByteReader, hexOf, textOf, type ByteWriter } from '../values/bytes.ts';
 import { ItemBudget } from '../values/item-budget.ts';
+import { Pace, type Stepwise } from '../values/pace.ts';
 import { NO_VALUES, isTyped, numberIn, symbol, textIn, ubyte, uint } from '../values/value.ts';
 import type { Table, Value } from '../values/value.ts';
 import { writeDigits } from '../values/write-value.ts';
@@ -40,6 +43,8 @@ const TTL_MS_MAX = 315_360_000_000;
 const PERSISTENT = 2;
 const TRANSIENT = 1;
 const NO_BYTES = new Uint8Array(0);
+/** A longer header is read in a step of its own. The size of a frame limits that step. */
+const SHORT_HEADER_BYTES_MAX = 8_192;
 
 /** Returns the size of the body that follows a header frame. */
 export function bodySizeOf(header: Uint8Array): number {
@@ -47,6 +52,17 @@ export function bodySizeOf(header: Uint8Array): number {
   if (reader.uint16() !== BASIC_CLASS) throw malformed('a content header has a wrong class');
   reader.skip(2);
   return reader.uint32() * 2 ** 32 + reader.uint32();
+}
+
+/** Reads a message that is to be stored. */
+export function* decodeContent(header: Uint8Array, body: Uint8Array): Stepwise<Decoded> {
+  const isLong = header.length > SHORT_HEADER_BYTES_MAX;
+  const items = ItemBudget.forInput(header);
+  if (isLong) yield;
+  const read = readContent(header, body, items);
+  if (isLong) yield;
+  const message = yield* withHeaderValues(read, new Pace());
+  return { message, sizeBytes: header.length + body.length + items.memoryBytes };
 }
 
 export function readContent(

@@ -5,7 +5,6 @@ import { SERVER_PROPERTIES, type Peer, type Protocol } from '../connection/peer.
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { CHANNEL_MAX, COST_BYTES, FRAME_BYTES_MAX, HEARTBEAT_MS } from '../limits.ts';
 import type { Release } from '../servers/claims.ts';
-import { ByteWriter } from '../values/bytes.ts';
 import {
   mapOf,
   numberIn,
@@ -124,7 +123,6 @@ export class Connection1 implements Protocol {
       settlesSeen: textIn(tableIn(properties).get('product')) === 'QpidJMS',
       transactions: new OpenTransactions(peer),
       frameBytesMax,
-      encoder: new ByteWriter(),
     };
     // Other host names are those of the server, as in RabbitMQ.
     await peer.enter(/^vhost:(.*)$/s.exec(textIn(hostname) ?? '')?.[1] ?? '/');

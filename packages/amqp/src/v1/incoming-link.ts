@@ -5,7 +5,7 @@
 import { Assembly } from '../connection/assembly.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { MESSAGE_BYTES_MAX } from '../limits.ts';
-import { ItemBudget } from '../values/item-budget.ts';
+import type { Decoded } from '../message/message.ts';
 import { numberIn, uint } from '../values/value.ts';
 import type { Destination, Routed, Transaction } from './destination.ts';
 import { ACCEPTED, RELEASED } from './dispositions.ts';
@@ -85,22 +85,12 @@ export class IncomingLink implements Link {
           'not-implemented',
           `the message format ${incomplete.format} is not supported`,
         );
-      const items = ItemBudget.forInput(bytes);
-      const message = readMessage(bytes, items);
-      if (transaction !== undefined) {
-        const add = (destination: Destination): void => {
-          transaction.send(destination, bytes);
-          this.#finished(incomplete, true, transaction.accepted);
-        };
-        const prepared = this.#destination.prepare?.(message);
-        if (prepared === undefined)
-          throw new AmqpError('not-allowed', 'this address takes no part in transactions');
-        return prepared instanceof Promise ? prepared.then(add).catch(fail) : add(prepared);
-      }
-      const routed = this.#destination.accept(message);
-      const store = (it: Routed): void =>
-        this.#store(incomplete, it, bytes.length + items.memoryBytes);
-      return routed instanceof Promise ? routed.then(store, fail) : store(routed);
+      const accepting = this.#session.peer.convertIncoming({
+        sizeBytes: bytes.length,
+        begin: () => readMessage(bytes),
+        use: (decoded) => this.#accept(incomplete, decoded, bytes),
+      });
+      return accepting instanceof Promise ? accepting.catch(fail) : undefined;
     } catch (error) {
       fail(error);
     }
@@ -125,6 +115,27 @@ export class IncomingLink implements Link {
       format: numberIn(messageFormat) ?? 0,
       isSettled: false,
     };
+  }
+
+  #accept(
+    incomplete: Incomplete,
+    { message, sizeBytes }: Decoded,
+    bytes: Uint8Array,
+  ): void | Promise<void> {
+    const { transaction } = incomplete;
+    if (transaction !== undefined) {
+      const add = (destination: Destination): void => {
+        transaction.send(destination, bytes);
+        this.#finished(incomplete, true, transaction.accepted);
+      };
+      const prepared = this.#destination.prepare?.(message);
+      if (prepared === undefined)
+        throw new AmqpError('not-allowed', 'this address takes no part in transactions');
+      return prepared instanceof Promise ? prepared.then(add) : add(prepared);
+    }
+    const routed = this.#destination.accept(message);
+    const store = (it: Routed): void => this.#store(incomplete, it, sizeBytes);
+    return routed instanceof Promise ? routed.then(store) : store(routed);
   }
 
   #store(message: Incomplete, { stored, copies = 1, outcome }: Routed, sizeBytes: number): void {

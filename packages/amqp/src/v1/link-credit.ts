@@ -13,6 +13,8 @@ export class LinkCredit {
   readonly #session: SessionContext;
   readonly #handle: number;
   #deliveryCount = 0;
+  #hasUnsent = false;
+  #owesEcho = false;
 
   constructor(session: SessionContext, handle: number) {
     this.#session = session;
@@ -25,7 +27,20 @@ export class LinkCredit {
     const granted = numberIn(linkCredit);
     if (granted !== undefined) this.left = Math.max(0, granted - inFlight);
     this.isDraining = drain === true;
-    if (echo === true && !this.isDraining) this.#report();
+    if (echo !== true || this.isDraining) return;
+    if (this.#hasUnsent) this.#owesEcho = true;
+    else this.#report();
+  }
+
+  /** Call this while a message has used credit, but is not sent. A client takes an echo to mean that none is under way. */
+  holdEcho(): void {
+    this.#hasUnsent = true;
+  }
+
+  releaseEcho(): void {
+    if (this.#owesEcho) this.#report();
+    this.#hasUnsent = false;
+    this.#owesEcho = false;
   }
 
   use(count = 1): void {

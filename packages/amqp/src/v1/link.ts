@@ -1,7 +1,6 @@
 /** Declares the interfaces through which an AMQP 1.0 session and its links call each other. */
 import type { Peer } from '../connection/peer.ts';
 import type { AmqpError } from '../errors.ts';
-import type { ByteWriter } from '../values/bytes.ts';
 import type { Value } from '../values/value.ts';
 import type { Transactions } from './destination.ts';
 import type { Fields, Of } from './frames.ts';
@@ -17,8 +16,6 @@ export interface ConnectionFacts {
   readonly settlesSeen: boolean;
   readonly transactions: Transactions;
   readonly frameBytesMax: number;
-  /** For outgoing messages. A writer keeps its buffer, so one for each session would need too much memory. */
-  readonly encoder: ByteWriter;
 }
 
 export interface SessionContext {

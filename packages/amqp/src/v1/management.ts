@@ -7,6 +7,7 @@ import { utf8Encode } from '@odradek/protocol';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError } from '../errors.ts';
 import type { Field, Message } from '../message/message.ts';
+import { atOnce } from '../values/pace.ts';
 import { NO_VALUES, described, tableIn, textIn, type Value } from '../values/value.ts';
 import { encodeValue } from '../values/write-value.ts';
 import { idleLink } from './idle-link.ts';
@@ -15,7 +16,7 @@ import { LinkCredit } from './link-credit.ts';
 import type { Link, SessionContext } from './link.ts';
 import { answerRequest } from './management-requests.ts';
 import { Section } from './sections.ts';
-import { valueOf } from './write-message.ts';
+import { valueOf, writeMessage } from './write-message.ts';
 
 /** The answers that may wait for credit. */
 const UNSENT_MAX = 1_000;
@@ -76,7 +77,7 @@ export class Management {
     this.#replies.set(linkName, (answer) => {
       if (unsent.length === UNSENT_MAX)
         throw new AmqpError('limit-exceeded', 'too many answers wait: give their link credit');
-      const bytes = transfers.encode(answer);
+      const bytes = atOnce(writeMessage(answer));
       incomplete.take(bytes.length + ANSWER_OVERHEAD_BYTES);
       unsent.push(bytes);
       wake();

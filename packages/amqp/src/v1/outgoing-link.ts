@@ -5,15 +5,17 @@
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { changed } from '../message/message.ts';
 import { ConsumerTimeout } from '../queues/consumer-timeout.ts';
-import type { Delivery, Outcome, Reader, Receiver, Source } from '../queues/delivery.ts';
+import type { Delivery, Outcome, Position, Reader, Receiver, Source } from '../queues/delivery.ts';
 import { drain } from '../queues/drain.ts';
 import { STREAM_OFFSET } from '../queues/stream-offset.ts';
 import type { Selector } from '../selector/selector.ts';
+import { whileWanted } from '../values/pace.ts';
 import { long, numberIn, tableIn, uint } from '../values/value.ts';
 import type { Composite, Of } from './frames.ts';
 import { idleLink } from './idle-link.ts';
 import { LinkCredit } from './link-credit.ts';
 import type { Link, SessionContext } from './link.ts';
+import { writeMessage } from './write-message.ts';
 
 export interface Origin {
   readonly source: Source;
@@ -48,6 +50,8 @@ export class OutgoingLink implements Link, Receiver {
   readonly #messageBytesMax: number;
   /** 'waiting' means that the drain is over, but a message is still being sent. */
   #drain: 'none' | 'running' | 'waiting' = 'none';
+  /** The message that is being encoded. It has used its credit already. */
+  #encoding: Position | undefined;
   #isStopped = false;
 
   constructor(session: SessionContext, handle: number, attach: Of<'attach'>, origin: Origin) {
@@ -71,7 +75,8 @@ export class OutgoingLink implements Link, Receiver {
   }
 
   get credit(): number {
-    return this.#session.transfers.canSend && !this.#isStopped ? this.#credit.left : 0;
+    const isFree = !this.#isStopped && this.#encoding === undefined;
+    return isFree && this.#session.transfers.canSend ? this.#credit.left : 0;
   }
 
   start(): void {
@@ -100,16 +105,16 @@ export class OutgoingLink implements Link, Receiver {
         },
         (error: unknown) => this.ended(asAmqpError(error)),
       );
-    } else if (!transfers.isInMessage) {
+    } else if (!transfers.isInMessage && this.#encoding === undefined) {
       this.#drain = 'none';
       this.#credit.finishDraining();
     }
   }
 
   deliver(delivery: Delivery): void {
-    const { transfers } = this.#session;
-    const { source, defaultOutcome } = this.#origin;
-    const { message, failures, ticket } = delivery;
+    const { peer } = this.#session;
+    const { source } = this.#origin;
+    const { message, sizeBytes, failures, ticket } = delivery;
     const fields =
       failures === 0
         ? message.fields
@@ -121,7 +126,41 @@ export class OutgoingLink implements Link, Receiver {
     const annotations = source.isQueue
       ? message.annotations
       : changed(message.annotations, position);
-    const bytes = transfers.encode({ ...message, fields, annotations });
+    const isWanted = (): boolean => this.#encoding === ticket;
+    this.#encoding = ticket;
+    this.#credit.use();
+    const sending = peer.convertOutgoing({
+      sizeBytes,
+      begin: () => whileWanted(isWanted, writeMessage({ ...message, fields, annotations })),
+      use: (bytes) => {
+        // After the end of the socket, `stop` gives the message back.
+        if (bytes !== undefined && isWanted() && !peer.socket.isEnded) this.#send(ticket, bytes);
+      },
+    });
+    if (sending === undefined) return;
+    this.#credit.holdEcho();
+    sending.catch((error: unknown) => this.ended(asAmqpError(error)));
+  }
+
+  ended(error: AmqpError): void {
+    this.#session.detach(this.#handle, error);
+  }
+
+  async stop(isClosed: boolean): Promise<void> {
+    const { source } = this.#origin;
+    const unsent = this.#encoding;
+    this.#isStopped = true;
+    this.#encoding = undefined;
+    source.detach(this);
+    this.#session.transfers.abandon(this.#handle, FAILED);
+    if (unsent !== undefined) source.settle(unsent, 'released');
+    await this.#origin.close?.(isClosed);
+  }
+
+  #send(ticket: Position, bytes: Uint8Array): void {
+    const { transfers } = this.#session;
+    const { source, defaultOutcome } = this.#origin;
+    this.#encoding = undefined;
     if (bytes.length > this.#messageBytesMax) {
       const text = `a message has ${bytes.length} bytes, more than the max-message-size of the link`;
       this.#isStopped = true;
@@ -131,29 +170,19 @@ export class OutgoingLink implements Link, Receiver {
         this.ended(new AmqpError('too-large', text));
       });
     }
-    this.#credit.use();
-    if (!this.#isSettled) {
+    if (this.#isSettled) {
+      transfers.send(this.#handle, bytes);
+      source.settle(ticket, 'accepted');
+    } else {
       this.#timeout?.delivered(ticket);
-      return transfers.send(this.#handle, bytes, (state, transaction) => {
+      transfers.send(this.#handle, bytes, (state, transaction) => {
         this.#timeout?.settled(ticket);
         const outcome = state === undefined ? defaultOutcome : outcomeOf(state);
         if (transaction === undefined) source.settle(ticket, outcome);
         else transaction.settle(source, ticket, outcome);
       });
     }
-    transfers.send(this.#handle, bytes);
-    source.settle(ticket, 'accepted');
-  }
-
-  ended(error: AmqpError): void {
-    this.#session.detach(this.#handle, error);
-  }
-
-  async stop(isClosed: boolean): Promise<void> {
-    this.#isStopped = true;
-    this.#origin.source.detach(this);
-    this.#session.transfers.abandon(this.#handle, FAILED);
-    await this.#origin.close?.(isClosed);
+    this.#credit.releaseEcho();
   }
 }
 

@@ -1,12 +1,14 @@
 /** Tests the limits for the parts of a message that the server has to convert. */
 import { expect, it } from 'vitest';
 import { CONVERTED_BYTES_MAX as LIMIT, PROPERTIES_MAX } from '../limits.ts';
+import { atOnce } from '../values/pace.ts';
 import { described, list, mapOf, type Value } from '../values/value.ts';
 import { encodeValue } from '../values/write-value.ts';
 import { readMessage } from './read-message.ts';
 import { Section } from './sections.ts';
 
-const read = (section: number, value: Value) => readMessage(encodeValue(described(section, value)));
+const read = (section: number, value: Value) =>
+  atOnce(readMessage(encodeValue(described(section, value)))).message;
 
 it('passes on a long body of bytes or text', () => {
   expect(read(Section.DATA, new Uint8Array(2 * LIMIT)).body.bytes).toHaveLength(2 * LIMIT);

@@ -8,13 +8,15 @@ import {
   PROPERTY_FIELDS,
   withFewProperties,
   type Body,
+  type Decoded,
   type Field,
-  type Message,
 } from '../message/message.ts';
+import { withHeaderValues } from '../message/to-record.ts';
 import { ByteReader } from '../values/bytes.ts';
 import { ItemBudget } from '../values/item-budget.ts';
 import { toJson } from '../values/json-form.ts';
-import { readValue } from '../values/read-value.ts';
+import { Pace, type Stepwise } from '../values/pace.ts';
+import { readScalarValue, readValueInSteps } from '../values/read-value.ts';
 import { NO_VALUES, itemsIn, tableIn, type Value } from '../values/value.ts';
 import { BINARY, STRING, WIDE } from '../values/write-value.ts';
 import { Section, isBodySection, isList, sectionOf } from './sections.ts';
@@ -26,7 +28,8 @@ const PROPERTY_NAMES = Object.keys(PROPERTY_FIELDS) as Field[];
  * Drops the message's delivery annotations, because they must not be passed on to consumers.
  * @throws AmqpError 'malformed' or 'too-large'
  */
-export function readMessage(bytes: Uint8Array, items = ItemBudget.forInput(bytes)): Message {
+export function* readMessage(bytes: Uint8Array): Stepwise<Decoded> {
+  const items = ItemBudget.forInput(bytes);
   const reader = new MessageReader(bytes, items);
   const fields = new Map<Field, Value>();
   let [properties, annotations, footer] = [NO_VALUES, NO_VALUES, NO_VALUES];
@@ -34,14 +37,15 @@ export function readMessage(bytes: Uint8Array, items = ItemBudget.forInput(bytes
   while (reader.left > 0) {
     const start = reader.at;
     items.take(1);
-    const section = reader.uint8() === 0 ? sectionOf(reader.converted()) : undefined;
+    const section = reader.uint8() === 0 ? sectionOf(reader.descriptor()) : undefined;
+    if (reader.pace.endsStep(reader.at - start)) yield;
     if (section === undefined) throw malformed('a message has a section of an unknown type');
     if (isBodySection(section)) {
-      const body = readBody(reader, section);
+      const body = yield* readBody(reader, section);
       bodies.push({ body, encoded: bytes.subarray(start, reader.at) });
       continue;
     }
-    const value = reader.converted();
+    const value = yield* reader.converted();
     if (section === Section.HEADER) addFields(fields, HEADER_NAMES, value);
     else if (section === Section.PROPERTIES) addFields(fields, PROPERTY_NAMES, value);
     else if (section === Section.ANNOTATIONS) annotations = tableIn(value);
@@ -55,20 +59,38 @@ export function readMessage(bytes: Uint8Array, items = ItemBudget.forInput(bytes
     bodies.length === 1
       ? bodies[0]!.body
       : { kind: 'sections', bytes: joined(bodies.map((it) => it.encoded)) };
-  return withFewProperties({ fields, properties, annotations, footer, body });
+  const message = withFewProperties({ fields, properties, annotations, footer, body });
+  return {
+    message: yield* withHeaderValues(message, reader.pace),
+    sizeBytes: bytes.length + items.memoryBytes,
+  };
 }
 
-/** Converting a byte takes far longer than passing it on, and all other clients wait meanwhile. */
+/** Converting a byte takes far longer than passing it on, so the converted bytes have a limit. */
 class MessageReader extends ByteReader {
+  readonly pace = new Pace();
   /** The position up to which the current value may extend. */
   #end = Infinity;
   #convertedBytes = 0;
 
   /** Reads a value that becomes JSON or headers of the record. */
-  converted(): Value {
-    const start = this.at;
-    this.#end = start + CONVERTED_BYTES_MAX - this.#convertedBytes;
-    const value = readValue(this);
+  *converted(): Stepwise<Value> {
+    const start = this.#begin();
+    return this.#finish(start, yield* readValueInSteps(this, this.pace));
+  }
+
+  /** Null if it is not a scalar, which the descriptor of each section is. */
+  descriptor(): Value {
+    const start = this.#begin();
+    return this.#finish(start, readScalarValue(this) ?? null);
+  }
+
+  #begin(): number {
+    this.#end = this.at + CONVERTED_BYTES_MAX - this.#convertedBytes;
+    return this.at;
+  }
+
+  #finish(start: number, value: Value): Value {
     this.#convertedBytes += this.at - start;
     this.#end = Infinity;
     return value;
@@ -106,14 +128,18 @@ function addFields(fields: Map<Field, Value>, names: readonly Field[], section: 
   });
 }
 
-function readBody(reader: MessageReader, section: number): Body {
+function* readBody(reader: MessageReader, section: number): Stepwise<Body> {
+  const { pace, at: start } = reader;
   const code = reader.bytes[reader.at];
   // The value of the record is the text in UTF-8, so the text need not be decoded.
   if (section === Section.VALUE && (code === STRING || code === STRING + WIDE)) {
     reader.skip(1);
     return { kind: 'text', bytes: reader.take(code === STRING ? reader.uint8() : reader.uint32()) };
   }
-  const value = code === BINARY || code === BINARY + WIDE ? readValue(reader) : reader.converted();
+  const value =
+    code === BINARY || code === BINARY + WIDE
+      ? readScalarValue(reader)!
+      : yield* reader.converted();
   if (section === Section.DATA && !(value instanceof Uint8Array))
     throw malformed('a data section does not contain bytes');
   if (section === Section.SEQUENCE && !isList(value))
@@ -121,7 +147,10 @@ function readBody(reader: MessageReader, section: number): Body {
   if (value instanceof Uint8Array)
     return { kind: section === Section.DATA ? 'data' : 'binary', bytes: value };
   if (value === null) return { kind: 'value', bytes: null };
-  const [json, shape] = toJson(value);
+  const [json, shape] = yield* toJson(value, pace);
+  if (pace.endsStep(reader.at - start)) yield;
+  const text = JSON.stringify(json);
+  if (pace.endsStep(text.length)) yield;
   const kind = section === Section.SEQUENCE ? 'sequence' : 'value';
-  return { kind, bytes: utf8Encode(JSON.stringify(json)), shape };
+  return { kind, bytes: utf8Encode(text), shape };
 }

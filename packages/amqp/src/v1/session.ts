@@ -43,7 +43,7 @@ export class Session implements SessionContext {
       peer.fail(asAmqpError(error)),
     );
     const window = required(begin.incomingWindow, 'incoming-window');
-    this.transfers = new Transfers(peer, channel, facts, window, () =>
+    this.transfers = new Transfers(peer, channel, facts.frameBytesMax, window, () =>
       this.sendFlow({ echo: true }),
     );
     this.#management = new Management(peer);

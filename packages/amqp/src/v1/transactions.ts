@@ -6,8 +6,8 @@ import { DONE, runInOrder } from '../connection/commands.ts';
 import type { Peer } from '../connection/peer.ts';
 import { AmqpError, asAmqpError } from '../errors.ts';
 import { UNSTORED_BYTES_MAX } from '../limits.ts';
+import type { Decoded } from '../message/message.ts';
 import type { Outcome, Position, Source } from '../queues/delivery.ts';
-import { ItemBudget } from '../values/item-budget.ts';
 import type { Value } from '../values/value.ts';
 import type { Destination, Routed, Transaction, Transactions } from './destination.ts';
 import { ACCEPTED } from './dispositions.ts';
@@ -93,15 +93,20 @@ class Work implements Transaction {
       if (unstoredBytes > UNSTORED_BYTES_MAX) return allStored();
       const [destination, bytes] = sends.pop() ?? [];
       if (bytes === undefined) return DONE;
-      const items = ItemBudget.forInput(bytes);
-      const routed = destination!.accept(readMessage(bytes, items));
-      const add = ({ stored, copies = 1 }: Routed): void => {
-        unstoredBytes += (bytes.length + items.memoryBytes + OVERHEAD_BYTES) * Math.max(1, copies);
-        // `allStored` reports the failure.
-        stored.catch(() => {});
-        storing.push(stored);
-      };
-      return routed instanceof Promise ? routed.then(add) : add(routed);
+      return this.#peer.convertIncoming<Decoded, void>({
+        sizeBytes: bytes.length,
+        begin: () => readMessage(bytes),
+        use({ message, sizeBytes }): void | Promise<void> {
+          const routed = destination!.accept(message);
+          const add = ({ stored, copies = 1 }: Routed): void => {
+            unstoredBytes += (sizeBytes + OVERHEAD_BYTES) * Math.max(1, copies);
+            // `allStored` reports the failure.
+            stored.catch(() => {});
+            storing.push(stored);
+          };
+          return routed instanceof Promise ? routed.then(add) : add(routed);
+        },
+      });
     });
     await allStored();
   }

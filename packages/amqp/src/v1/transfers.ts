@@ -4,12 +4,9 @@
  */
 import type { Peer } from '../connection/peer.ts';
 import { asAmqpError } from '../errors.ts';
-import type { Message } from '../message/message.ts';
-import type { ByteWriter } from '../values/bytes.ts';
 import { numberIn, uint } from '../values/value.ts';
 import type { Transaction } from './destination.ts';
 import { composite, compositeIn, required, writeFrame, type Composite, type Of } from './frames.ts';
-import { writeMessage } from './write-message.ts';
 
 /** Gets the outcome that the client has given to a message. Undefined if the client has settled it without one. */
 export type OnSettled = (outcome: Composite | undefined, transaction?: Transaction) => void;
@@ -33,7 +30,6 @@ export class Transfers {
   readonly #peer: Peer;
   readonly #channel: number;
   readonly #payloadBytesMax: number;
-  readonly #encoder: ByteWriter;
   readonly #unsettled = new Map<
     number,
     { readonly handle: number; readonly onSettled: OnSettled }
@@ -46,13 +42,12 @@ export class Transfers {
   constructor(
     peer: Peer,
     channel: number,
-    { frameBytesMax, encoder }: { readonly frameBytesMax: number; readonly encoder: ByteWriter },
+    frameBytesMax: number,
     window: number,
     askForWindow: () => void,
   ) {
     this.#askForWindow = askForWindow;
     this.#peer = peer;
-    this.#encoder = encoder;
     this.#channel = channel;
     this.#payloadBytesMax = frameBytesMax - FRAME_OVERHEAD_BYTES;
     this.#window = window;
@@ -66,12 +61,7 @@ export class Transfers {
     return this.#unsent !== undefined;
   }
 
-  encode(message: Message): Uint8Array {
-    writeMessage(this.#encoder, message);
-    return this.#encoder.take();
-  }
-
-  /** `canSend` must be true. Without `onSettled`, the message is sent as settled. */
+  /** `canSend` must have been true when the message was begun. Without `onSettled`, the message is sent as settled. */
   send(handle: number, bytes: Uint8Array, onSettled?: OnSettled): void {
     const deliveryId = this.#nextDeliveryId;
     this.#nextDeliveryId = (deliveryId + 1) >>> 0;

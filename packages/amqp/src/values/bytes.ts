@@ -57,9 +57,18 @@ const FIRST_BYTES = 1024;
 const KEPT_BYTES_MAX = 256 * 1024;
 
 export class ByteWriter {
+  /** An empty writer that nobody is using. */
+  static #spare: ByteWriter | undefined;
   length = 0;
   #bytes = new Uint8Array(FIRST_BYTES);
   #view = new DataView(this.#bytes.buffer);
+
+  /** Returns an empty writer, which no other caller gets before `takeAndReturn`. A new writer is expensive. */
+  static borrow(): ByteWriter {
+    const writer = ByteWriter.#spare ?? new ByteWriter();
+    ByteWriter.#spare = undefined;
+    return writer;
+  }
 
   /** The view changes when the writer grows. So call `reserve` first. */
   get view(): DataView {
@@ -113,6 +122,12 @@ export class ByteWriter {
     const bytes = this.#bytes.subarray(0, length);
     this.#use(new Uint8Array(FIRST_BYTES));
     return bytes;
+  }
+
+  /** Like `take`, for a borrowed writer. It must not be used afterwards. */
+  takeAndReturn(): Uint8Array {
+    ByteWriter.#spare = this;
+    return this.take();
   }
 
   #use(bytes: Uint8Array<ArrayBuffer>): void {

@@ -8,9 +8,11 @@ import { malformed } from '../errors.ts';
 import { DEPTH_MAX } from '../limits.ts';
 import { ByteReader, ByteWriter } from './bytes.ts';
 import type { ItemBudget } from './item-budget.ts';
-import { readValue } from './read-value.ts';
-import { list, mapOf, type BigintType, type NumberType, type Typed, type Value } from './value.ts';
-import { NUMBERS, encodeValue } from './write-value.ts';
+import type { Pace, Stepwise } from './pace.ts';
+import { readValueInSteps } from './read-value.ts';
+import { isTyped, lengthOf, list } from './value.ts';
+import type { BigintType, MapValue, NumberType, Value } from './value.ts';
+import { NUMBERS, writeValueInSteps } from './write-value.ts';
 
 export type Json = null | boolean | number | string | Json[] | { [key: string]: Json };
 export type Shape = string | Shape[] | { [key: string]: Shape };
@@ -22,51 +24,44 @@ const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 /** Longer than every number. Parsing a long text as a bigint needs more than linear time. */
 const DIGITS_MAX = 64;
 
-/** Is empty between the calls of `toJson`. */
-let scratch: ByteWriter | undefined;
+type Converted = readonly [Json, Shape];
 
-export function toJson(value: Value): readonly [Json, Shape] {
+export function* toJson(value: Value, pace: Pace): Stepwise<Converted> {
+  if (pace.endsStep(lengthOf(value))) yield;
+  return plainToJson(value) ?? (yield* structureToJson(value, pace));
+}
+
+/** Undefined unless the value is a JSON scalar. Most values are, and a generator for each would be slow. */
+export function plainToJson(value: Value): Converted | undefined {
   if (value === null) return [null, 'null'];
   if (typeof value === 'boolean') return [value, 'boolean'];
   if (typeof value === 'string') return [value, 'string'];
   if (value instanceof Uint8Array) return [bytesToBase64(value), 'binary'];
-  return (
-    typedToJson(value) ?? [
-      bytesToBase64(encodeValue(value, (scratch ??= new ByteWriter()))),
-      ENCODED,
-    ]
-  );
+  if (value.type === 'described' || !('value' in value)) return undefined;
+  return [scalarToJson(value.value), value.type];
 }
 
-function typedToJson(typed: Typed): readonly [Json, Shape] | undefined {
-  switch (typed.type) {
-    case 'list':
-      return listToJson(typed.items);
-    case 'map':
-      return mapToJson(typed.entries);
-    case 'described':
-    case 'encoded':
-      return undefined;
-    default:
-      return [scalarToJson(typed.value), typed.type];
+function* structureToJson(value: Value, pace: Pace): Stepwise<Converted> {
+  if (isTyped(value) && value.type === 'list') {
+    const jsons: Json[] = [];
+    const shapes: Shape[] = [];
+    for (const item of value.items) {
+      if (pace.endsStep(lengthOf(item))) yield;
+      const converted = plainToJson(item) ?? (yield* structureToJson(item, pace));
+      jsons.push(converted[0]);
+      shapes.push(converted[1]);
+    }
+    return [jsons, shapes];
   }
-}
-
-function listToJson(items: readonly Value[]): readonly [Json, Shape] {
-  const jsons: Json[] = [];
-  const shapes: Shape[] = [];
-  for (const item of items) {
-    const converted = toJson(item);
-    jsons.push(converted[0]);
-    shapes.push(converted[1]);
-  }
-  return [jsons, shapes];
+  const map = isTyped(value) && value.type === 'map' ? yield* mapToJson(value, pace) : undefined;
+  if (map !== undefined) return map;
+  const writer = ByteWriter.borrow();
+  yield* writeValueInSteps(writer, value, pace);
+  return [bytesToBase64(writer.takeAndReturn()), ENCODED];
 }
 
 /** Undefined unless the keys are different strings. */
-function mapToJson(
-  entries: readonly (readonly [Value, Value])[],
-): readonly [Json, Shape] | undefined {
+function* mapToJson({ entries }: MapValue, pace: Pace): Stepwise<Converted | undefined> {
   // Without a prototype, "__proto__" is a name like any other.
   const jsons: Record<string, Json> = Object.create(null);
   const shapes: Record<string, Shape> = Object.create(null);
@@ -74,9 +69,11 @@ function mapToJson(
     const key = entry[0];
     if (typeof key !== 'string' || key in jsons) return undefined;
     jsons[key] = null;
+    if (pace.endsStep(key.length)) yield;
   }
   for (const entry of entries) {
-    const converted = toJson(entry[1]);
+    if (pace.endsStep(lengthOf(entry[1]))) yield;
+    const converted = plainToJson(entry[1]) ?? (yield* structureToJson(entry[1], pace));
     jsons[entry[0] as string] = converted[0];
     shapes[entry[0] as string] = converted[1];
   }
@@ -93,26 +90,45 @@ function scalarToJson(value: number | bigint | string): Json {
 }
 
 /** Throws if the JSON does not have the shape. Any Kafka client may have written both. */
-export function fromJson(
+export function* fromJson(
   json: Json | undefined,
   shape: Shape | undefined,
   items: ItemBudget,
+  pace: Pace,
   depth = 0,
-): Value {
+): Stepwise<Value> {
   if (depth > DEPTH_MAX) throw mismatch();
-  if (typeof shape === 'string') return scalarFromJson(json, shape, items);
+  if (isPlain(shape)) return plainFromJson(json, shape as string);
+  if (shape === ENCODED)
+    return yield* readValueInSteps(new ByteReader(bytesFromJson(json), items), pace);
   if (typeof json !== 'object' || json === null || typeof shape !== 'object') throw mismatch();
-  if (Array.isArray(json) && Array.isArray(shape)) {
-    items.take(json.length);
-    return list(json.map((item, at) => fromJson(item, shape[at], items, depth + 1)));
+  if (Array.isArray(json) !== Array.isArray(shape)) throw mismatch();
+  const names = Array.isArray(json) ? undefined : Object.keys(json);
+  const count = (names ?? (json as Json[])).length;
+  items.take(count);
+  if (count > 0 && depth === DEPTH_MAX) throw mismatch();
+  const values: Value[] = [];
+  for (let at = 0; at < count; at++) {
+    const key = names?.[at] ?? at;
+    const item = (json as Record<string, Json>)[key];
+    const itemShape = (shape as Record<string, Shape>)[key];
+    if (pace.endsStep(typeof item === 'string' ? item.length : 0)) yield;
+    values.push(
+      isPlain(itemShape)
+        ? plainFromJson(item, itemShape as string)
+        : yield* fromJson(item, itemShape, items, pace, depth + 1),
+    );
   }
-  if (Array.isArray(json) || Array.isArray(shape)) throw mismatch();
-  const names = Object.keys(json);
-  items.take(names.length);
-  return mapOf(names.map((name) => [name, fromJson(json[name], shape[name], items, depth + 1)]));
+  if (names === undefined) return list(values);
+  return { type: 'map', entries: names.map((name, at) => [name, values[at]!]) };
 }
 
-function scalarFromJson(json: Json | undefined, shape: string, items: ItemBudget): Value {
+/** Whether `plainFromJson` can convert a value of this shape. */
+export const isPlain = (shape: Shape | undefined): boolean =>
+  typeof shape === 'string' && shape !== ENCODED;
+
+/** Throws like `fromJson`. */
+export function plainFromJson(json: Json | undefined, shape: string): Value {
   if (shape === 'null' && json === null) return null;
   if (shape === 'boolean' && typeof json === 'boolean') return json;
   if (Object.hasOwn(NUMBERS, shape) && (typeof json === 'number' || typeof json === 'string'))
@@ -121,9 +137,14 @@ function scalarFromJson(json: Json | undefined, shape: string, items: ItemBudget
   if (shape === 'string') return json;
   if (shape === 'symbol' || (shape === 'uuid' && UUID.test(json)))
     return { type: shape, value: json };
-  const bytes = shape === 'binary' || shape === ENCODED ? base64ToBytes(json) : undefined;
+  if (shape !== 'binary') throw mismatch();
+  return bytesFromJson(json);
+}
+
+function bytesFromJson(json: Json | undefined): Uint8Array {
+  const bytes = typeof json === 'string' ? base64ToBytes(json) : undefined;
   if (bytes === undefined) throw mismatch();
-  return shape === ENCODED ? readValue(new ByteReader(bytes, items)) : bytes;
+  return bytes;
 }
 
 function numberFromJson(json: number | string, type: NumberType | BigintType): Value {

@@ -2,21 +2,33 @@
 import { malformed } from '../errors.ts';
 import { DEPTH_MAX } from '../limits.ts';
 import { hexOf, type ByteReader } from './bytes.ts';
-import type { Value } from './value.ts';
+import { Pace, atOnce, type Stepwise } from './pace.ts';
+import { textIn, type Value } from './value.ts';
 
 const DESCRIBED = 0x00;
 
 /** @throws AmqpError 'malformed' */
-export function readValue(reader: ByteReader, depth = 0): Value {
+export const readValue = (reader: ByteReader): Value =>
+  atOnce(readValueInSteps(reader, new Pace()));
+
+/** Reads a value that must be a scalar. Returns undefined if it is not. */
+export const readScalarValue = (reader: ByteReader): Value | undefined =>
+  readScalar(reader.uint8(), reader);
+
+function readCode(reader: ByteReader, depth: number): number {
   if (depth > DEPTH_MAX) throw malformed(`values are nested more than ${DEPTH_MAX} levels deep`);
-  const code = reader.uint8();
-  if (code !== DESCRIBED) return readAs(code, reader, depth);
-  reader.items.takeExtra(1);
-  const descriptor = readValue(reader, depth + 1);
-  return { type: 'described', descriptor, value: readValue(reader, depth + 1) };
+  return reader.uint8();
 }
 
-function readAs(code: number, reader: ByteReader, depth: number): Value {
+/** A binary is only a view of the input, so its length costs nothing. */
+const textLengthOf = (scalar: Value | undefined): number => textIn(scalar)?.length ?? 0;
+
+/** Each type with a size has a variant in which its numbers have one byte, and one in which they have four. */
+const readNumber = (code: number, reader: ByteReader): number =>
+  code & 0x10 ? reader.uint32() : reader.uint8();
+
+/** Returns undefined for any other type. */
+function readScalar(code: number, reader: ByteReader): Value | undefined {
   const { view } = reader;
   switch (code) {
     case 0x40:
@@ -72,27 +84,76 @@ function readAs(code: number, reader: ByteReader, depth: number): Value {
       return { type: 'encoded', code, bytes: reader.take(4 << ((code - 0x74) >> 4)), items: [] };
     case 0x45:
       return { type: 'list', items: [] };
+    case 0xa0:
+    case 0xb0:
+      return reader.take(readNumber(code, reader));
+    case 0xa1:
+    case 0xb1:
+      return reader.text(readNumber(code, reader));
+    case 0xa3:
+    case 0xb3:
+      return { type: 'symbol', value: reader.text(readNumber(code, reader)) };
     default:
-      return readSized(code, reader, depth);
+      return undefined;
   }
 }
 
-/** Reads a value that begins with its size. Each of these types has a size of one byte and a size of four bytes. */
-function readSized(code: number, reader: ByteReader, depth: number): Value {
-  const start = reader.at;
-  const number = (): number => (code & 0x10 ? reader.uint32() : reader.uint8());
+/** A generator costs more than most values. So this function is none, and each one below reads its scalars itself. */
+export function readValueInSteps(reader: ByteReader, pace: Pace, depth = 0): Stepwise<Value> {
+  const code = readCode(reader, depth);
+  const scalar = readScalar(code, reader);
+  return scalar === undefined ? readCompound(code, reader, pace, depth) : counted(scalar, pace);
+}
+
+function* counted(scalar: Value, pace: Pace): Stepwise<Value> {
+  if (pace.endsStep(textLengthOf(scalar))) yield;
+  return scalar;
+}
+
+const readCompound = (
+  code: number,
+  reader: ByteReader,
+  pace: Pace,
+  depth: number,
+): Stepwise<Value> =>
+  code === DESCRIBED
+    ? readDescribed(reader, pace, depth + 1)
+    : readItems(code, reader, pace, depth);
+
+/** `depth` is that of the descriptor and of the value. */
+function* readDescribed(reader: ByteReader, pace: Pace, depth: number): Stepwise<Value> {
+  reader.items.takeExtra(1);
+  let descriptor: Value | undefined;
+  for (;;) {
+    const code = readCode(reader, depth);
+    let value = readScalar(code, reader);
+    if (pace.endsStep(textLengthOf(value))) yield;
+    if (value === undefined) value = yield* readCompound(code, reader, pace, depth);
+    if (descriptor !== undefined) return { type: 'described', descriptor, value };
+    descriptor = value;
+  }
+}
+
+/** Reads a list, a map or an array. */
+function* readItems(code: number, reader: ByteReader, pace: Pace, depth: number): Stepwise<Value> {
   const kind = code & 0xef;
-  if (kind === 0xa0) return reader.take(number());
-  if (kind === 0xa1) return reader.text(number());
-  if (kind === 0xa3) return { type: 'symbol', value: reader.text(number()) };
   if (kind !== 0xc0 && kind !== 0xc1 && kind !== 0xe0)
     throw malformed(`0x${code.toString(16)} is not a type of AMQP 1.0`);
-  const size = number();
+  const start = reader.at;
+  const size = readNumber(code, reader);
   const end = reader.at + size;
-  const count = number();
+  const count = readNumber(code, reader);
   reader.items.take(count);
-  const items = kind === 0xe0 ? readArrayItems(reader, count, depth) : [];
-  while (items.length < count) items.push(readValue(reader, depth + 1));
+  const arrayCode = kind === 0xe0 ? yield* readArrayCode(reader, pace, depth) : undefined;
+  const items = arrayCode === undefined ? [] : itemsWithoutBytes(arrayCode, reader, count);
+  while (items.length < count) {
+    const itemCode = arrayCode ?? readCode(reader, depth + 1);
+    const scalar = readScalar(itemCode, reader);
+    if (pace.endsStep(textLengthOf(scalar))) yield;
+    items.push(
+      scalar === undefined ? yield* readCompound(itemCode, reader, pace, depth + 1) : scalar,
+    );
+  }
   if (reader.at !== end) throw malformed('the items of a value do not match its size');
   if (kind === 0xc0) return { type: 'list', items };
   if (kind === 0xc1) return { type: 'map', entries: pairsOf(items) };
@@ -100,24 +161,23 @@ function readSized(code: number, reader: ByteReader, depth: number): Value {
   return { type: 'encoded', code, bytes: reader.bytes.subarray(start, end), items };
 }
 
-function readArrayItems(reader: ByteReader, count: number, depth: number): Value[] {
-  const code = readItemCode(reader, depth);
+/** Returns all items of an array if their type has no bytes, because they are equal then. Otherwise it returns none. */
+function itemsWithoutBytes(code: number, reader: ByteReader, count: number): Value[] {
   const items: Value[] = [];
+  const item = code >> 4 === 4 ? readScalar(code, reader) : undefined;
+  if (item === undefined) return items;
   items.length = count;
-  // Items of these types have no bytes, so they are all equal.
-  if (code >> 4 === 4) return count === 0 ? items : items.fill(readAs(code, reader, depth + 1));
-  for (let at = 0; at < count; at++) items[at] = readAs(code, reader, depth + 1);
-  return items;
+  return items.fill(item);
 }
 
 /** All items of an array have one type, which stands before them. Descriptors of this type are skipped. */
-function readItemCode(reader: ByteReader, depth: number): number {
+function* readArrayCode(reader: ByteReader, pace: Pace, depth: number): Stepwise<number> {
   if (depth > DEPTH_MAX) throw malformed(`arrays are nested more than ${DEPTH_MAX} levels deep`);
   for (;;) {
     const code = reader.uint8();
     if (code !== DESCRIBED) return code;
     reader.items.takeExtra(1);
-    readValue(reader, depth + 1);
+    yield* readValueInSteps(reader, pace, depth + 1);
   }
 }
 

@@ -80,6 +80,12 @@ export const mapOf = (
   entries: Array.from(entries, ([name, value]) => [keyOf(name), value]),
 });
 
+/** A value that contains other values. An array does not count, because it is passed on as bytes. */
+export type Compound = Extract<Typed, { readonly type: 'list' | 'map' | 'described' }>;
+
+export const isCompound = (value: Value): value is Compound =>
+  isTyped(value) && (value.type === 'list' || value.type === 'map' || value.type === 'described');
+
 /** Returns a number of any type as a JavaScript number. */
 export function numberIn(value: Value | undefined): number | undefined {
   if (!isTyped(value) || !('value' in value)) return undefined;
@@ -92,6 +98,14 @@ export function textIn(value: Value | undefined): string | undefined {
   if (typeof value === 'string') return value;
   const isText = isTyped(value) && (value.type === 'symbol' || value.type === 'uuid');
   return isText ? value.value : undefined;
+}
+
+/** The number of bytes or characters, if the value is a binary, a text or an array. Otherwise 0. */
+export function lengthOf(value: Value): number {
+  if (value === null || typeof value === 'boolean') return 0;
+  if (typeof value === 'string' || value instanceof Uint8Array) return value.length;
+  if (value.type === 'encoded') return value.bytes.length;
+  return value.type === 'symbol' || value.type === 'uuid' ? value.value.length : 0;
 }
 
 /** Returns the items of a list or an array. AMQP lets a single value stand for an array with this value. */

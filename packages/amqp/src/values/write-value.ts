@@ -1,7 +1,9 @@
 /** Encodes values in the AMQP 1.0 wire format (part 1 of the standard, section 1.6). */
 import { utf8Encode } from '@odradek/protocol';
 import { ByteWriter } from './bytes.ts';
-import { symbol, type BigintType, type NumberType, type Typed, type Value } from './value.ts';
+import { Pace, atOnce, type Stepwise } from './pace.ts';
+import { isCompound, lengthOf, symbol } from './value.ts';
+import type { BigintType, Compound, NumberType, Typed, Value } from './value.ts';
 
 export const BINARY = 0xa0;
 export const STRING = 0xa1;
@@ -10,6 +12,38 @@ const SYMBOL = 0xa3;
 export const WIDE = 0x10;
 
 export function writeValue(writer: ByteWriter, value: Value): void {
+  atOnce(writeValueInSteps(writer, value, new Pace()));
+}
+
+export function* writeValueInSteps(writer: ByteWriter, value: Value, pace: Pace): Stepwise<void> {
+  let rest = value;
+  for (; isCompound(rest) && rest.type === 'described'; rest = rest.value) {
+    writer.uint8(0x00);
+    if (pace.endsStep(lengthOf(rest.descriptor))) yield;
+    if (isCompound(rest.descriptor)) yield* writeValueInSteps(writer, rest.descriptor, pace);
+    else writeScalar(writer, rest.descriptor);
+  }
+  if (!isCompound(rest)) {
+    if (pace.endsStep(lengthOf(rest))) yield;
+    return writeScalar(writer, rest);
+  }
+  const isList = rest.type === 'list';
+  const count = rest.type === 'list' ? rest.items.length : 2 * rest.entries.length;
+  if (isList && count === 0) return writer.uint8(0x45);
+  writer.uint8(isList ? 0xd0 : 0xd1);
+  const sizeAt = writer.reserve(4);
+  writer.uint32(count);
+  for (let at = 0; at < count; at++) {
+    const item = rest.type === 'list' ? rest.items[at]! : rest.entries[at >> 1]![at & 1]!;
+    if (pace.endsStep(lengthOf(item))) yield;
+    // Most values are scalars, and a generator for each would be slow.
+    if (isCompound(item)) yield* writeValueInSteps(writer, item, pace);
+    else writeScalar(writer, item);
+  }
+  writer.view.setUint32(sizeAt, writer.length - sizeAt - 4);
+}
+
+function writeScalar(writer: ByteWriter, value: Exclude<Value, Compound>): void {
   if (value === null) writer.uint8(0x40);
   else if (typeof value === 'boolean') writer.uint8(value ? 0x41 : 0x42);
   else if (typeof value === 'string') writeBytes(writer, STRING, utf8Encode(value));
@@ -32,7 +66,7 @@ export function writeBytes(writer: ByteWriter, code: number, bytes: Uint8Array):
   writer.raw(bytes);
 }
 
-function writeTyped(writer: ByteWriter, typed: Typed): void {
+function writeTyped(writer: ByteWriter, typed: Exclude<Typed, Compound>): void {
   switch (typed.type) {
     case 'symbol':
       return writeBytes(writer, SYMBOL, utf8Encode(typed.value));
@@ -41,28 +75,12 @@ function writeTyped(writer: ByteWriter, typed: Typed): void {
       for (const digits of typed.value.match(/[0-9a-f]{2}/g)!)
         writer.uint8(Number.parseInt(digits, 16));
       return;
-    case 'list':
-      return typed.items.length === 0 ? writer.uint8(0x45) : writeItems(writer, 0xd0, typed.items);
-    case 'map':
-      return writeItems(writer, 0xd1, typed.entries.flat());
-    case 'described':
-      writer.uint8(0x00);
-      writeValue(writer, typed.descriptor);
-      return writeValue(writer, typed.value);
     case 'encoded':
       writer.uint8(typed.code);
       return writer.raw(typed.bytes);
     default:
       return writeNumber(writer, typed.type, typed.value);
   }
-}
-
-function writeItems(writer: ByteWriter, code: number, items: readonly Value[]): void {
-  writer.uint8(code);
-  writer.sized(() => {
-    writer.uint32(items.length);
-    for (const item of items) writeValue(writer, item);
-  });
 }
 
 type Setter = Extract<keyof DataView, `set${string}`>;
