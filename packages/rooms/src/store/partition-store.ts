@@ -125,6 +125,7 @@ export class PartitionStore implements Buffered {
     const lacksFiles = this.#unusedFileMs !== undefined && (header.filesEnd ?? 0) < header.end;
     // Only the log has the values of events.
     if (lacksFiles && !this.#hasRows) throw new DamagedStore('it lacks the index of files');
+    if (this.#hasRows && (header.reusesEnd ?? 0) < header.end) header.reusesFrom = header.end;
     this.#begin(header);
     const stale = this.state.indexes.findStale();
     for (const index of stale) this.staleIndexes.note(index);
@@ -171,6 +172,7 @@ export class PartitionStore implements Buffered {
   takes(offset: number): boolean {
     if (offset < this.#header.end) return false;
     this.#header.end = offset + 1;
+    if (this.#hasRows) this.#header.reusesEnd = offset + 1;
     if (this.#unusedFileMs !== undefined) this.#header.filesEnd = offset + 1;
     return true;
   }

@@ -214,6 +214,8 @@ export type FromPage =
        */
       defaults?: readonly string[];
       acceptedMs?: number;
+      /** How long ago the write was made, if that is more than a second. It is negative if the device's clock has gone back. Pages of 0.3.0 do not send it. */
+      waitedMs?: number;
       /** The `proof` of a lost write, or else what the user had seen (seen.ts), or else the offset that a lost write had at first. See also server/admission/provenance.ts. */
       origin?: string | number;
     }

@@ -1,9 +1,13 @@
 /** Tests a pending or lost write whose row or parent was deleted meanwhile, and whose key has gone to a new row. */
+import { Admin } from '@odradek/client';
+import { utf8Decode, utf8Encode } from '@odradek/protocol/utf8';
 import { defineApp } from '@odradek/rooms/app';
 import type { RefusedWrite } from '@odradek/rooms/client';
+import type { Table } from '@odradek/rooms/store';
 import { childOf, mutation, table, topic } from '@odradek/rooms/strict';
 import { describe, expect, it } from 'vitest';
-import { ClientPage, backUp, startBoard, watched, whileStopped } from '../testing/rooms.ts';
+import { ClientPage, WirePage, backUp, startBoard, watched } from '../testing/rooms.ts';
+import { startClient, whileStopped } from '../testing/rooms.ts';
 
 type Row = Record<string, string | boolean>;
 
@@ -13,6 +17,9 @@ const DELETED = { key: 'a', value: null };
 const NOTE = { key: 'note', value: { of: 'a', text: 'secret' } };
 /** Much shorter than a write waits for a lost one. */
 const SOON_MS = 15_000;
+/** Longer than that. */
+const PATIENCE_MS = 90_000;
+const DAY_MS = 86_400_000;
 const tasks = topic<Row>('tasks', { keep: 'latest', partitions: 1 });
 const notes = table<Row>(tasks, 'notes', { indexes: { byTask: ['of'] } });
 const replies = table<Row>(tasks, 'replies', { indexes: { byNote: ['of'] } });
@@ -26,6 +33,7 @@ const rename = mutation('rename', {
     await tx.set('a', { ...(await tx.get('a')), title: 'secret' });
   },
 });
+const open = mutation('open', { topic: tasks, run: (tx) => tx.set(PUBLIC.key, PUBLIC.value) });
 /** The answer of the rule for the note `slow`. */
 let slowRule: Promise<boolean>;
 const app = defineApp({
@@ -40,7 +48,7 @@ const app = defineApp({
         notes: (_, { key }) => key !== 'slow' || slowRule,
         replies: () => true,
       },
-      mutations: [annotate, rename],
+      mutations: [annotate, rename, open],
       view: {
         tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
         notes: childOf(tasks, 'of'),
@@ -54,7 +62,7 @@ const REFUSED = { shownToCat: 0, refusals: ['Superseded'], pending: 0 };
 const STORED = { shownToCat: 1, refusals: [], pending: 0 };
 
 /** Ann has made a task that is hidden from Cat. Sam's tab shows it, unless `showsTasks` is false. */
-async function start({ showsTasks = true } = {}) {
+async function start({ showsTasks = true, showsNotes = true } = {}) {
   const world = await startBoard(app);
   const pages = ['ann', 'cat', 'sam'].map((name) => new ClientPage(world, name));
   const fronts = pages.map((page) => page.front());
@@ -63,7 +71,7 @@ async function start({ showsTasks = true } = {}) {
   const refused: RefusedWrite[] = [];
   front.onRefused((write) => refused.push(write));
   if (showsTasks) watched(sam!.rows(tasks));
-  watched(sam!.rows(notes));
+  if (showsNotes) watched(sam!.rows(notes));
   for (const page of pages) await page.lead();
   const server = () => world.servers[0]!.server!;
 
@@ -174,7 +182,7 @@ describe.each(['pending', 'lost'])('a %s child', (state) => {
       });
       await stage.reuseKey();
       stage.samsPage.setOffline(false);
-      await stage.world.wait(90_000);
+      await stage.world.wait(PATIENCE_MS);
       expect(await stage.comeBack()).toMatchObject({ shownToCat: 0, pending: 0 });
     });
 
@@ -350,4 +358,331 @@ it("refuses a child if its user has reused the parent's key, and another user ha
   await settle(ann.publish(tasks, DELETED));
   await settle(cat.publish(tasks, PUBLIC));
   expect(await comeBack()).toEqual(REFUSED);
+});
+
+const loseStore = ({ world }: Stage): Promise<void> =>
+  whileStopped(world, async () => world.servers[0]!.store.lose());
+
+/** Removes all replaced versions and deletions from the log. */
+async function compact({ world, server, settle }: Stage): Promise<void> {
+  const admin = new Admin(startClient(world.environment, 'admin', 'admin').cluster);
+  const eager = { 'min.compaction.lag.ms': '0', 'delete.retention.ms': '0', 'segment.ms': '1000' };
+  await world.result(admin.alterConfig({ topic: tasks.name }, eager));
+  await world.result(
+    admin.alterConfig({ topic: tasks.name }, { 'min.cleanable.dirty.ratio': '0' }),
+  );
+  for (let count = 0; count < 4; count++) {
+    await settle(
+      server()
+        .room('firm')
+        .publish(tasks, { ...PRIVATE, key: 'other' }),
+    );
+    await world.wait(SOON_MS);
+  }
+}
+
+/** Makes the store drop its tombstones. */
+async function passMonth({ world, server, settle }: Stage): Promise<void> {
+  for (const { time } of [...world.brokers, ...world.servers]) time.wallOffsetMs += 32 * DAY_MS;
+  await settle(
+    server()
+      .room('firm')
+      .publish(tasks, { ...PRIVATE, key: 'other' }),
+  );
+  await world.wait(SOON_MS);
+}
+
+/** Restarts the server in an orderly way, so that its store of tasks is written in front of `use`. */
+async function whileClosed<Result>(
+  { world, server }: Stage,
+  use: (store: Table) => Promise<Result>,
+): Promise<Result> {
+  const [, store] = [...world.servers[0]!.store.tables].find(([it]) => it.includes(tasks.name))!;
+  await world.result(server().close());
+  const result = await world.result(use(store));
+  await whileStopped(world, () => Promise.resolve());
+  await world.wait(SOON_MS);
+  return result;
+}
+
+/** Leaves the store as if release 0.3.0 had applied the records of `work`: with the notes that it had before. */
+async function withEarlierServer(stage: Stage, work: () => Promise<void>): Promise<void> {
+  const notesIn = (store: Table) => store.scan({ from: 'W', to: 'X', count: 1000 });
+  const headerIn = (store: Table): Record<string, unknown> =>
+    JSON.parse(utf8Decode(store.get('H')!));
+  const { kept, reusesFrom, reusesEnd } = await whileClosed(stage, async (store) => ({
+    kept: new Map(notesIn(store)),
+    reusesFrom: headerIn(store)['reusesFrom'],
+    reusesEnd: headerIn(store)['reusesEnd'],
+  }));
+  await work();
+  await whileClosed(stage, (store) => {
+    const header = utf8Encode(JSON.stringify({ ...headerIn(store), reusesFrom, reusesEnd }));
+    const puts = notesIn(store).map(([key]) => [key, kept.get(key)] as const);
+    return store.write([['H', header], ...puts]);
+  });
+}
+
+describe.each(['pending', 'lost'])('a %s child, if the store has no note', (state) => {
+  describe.each([true, false])('the tab shows parents: %s', (showsTasks) => {
+    async function startWithNote(): Promise<Stage> {
+      const stage = await start({ showsTasks });
+      await withhold(state, stage, () => stage.sam.publish(notes, NOTE));
+      return stage;
+    }
+
+    it('is refused if the key is reused a month after the deletion', async () => {
+      const stage = await startWithNote();
+      await stage.settle(stage.ann.publish(tasks, DELETED));
+      await passMonth(stage);
+      await stage.settle(stage.cat.publish(tasks, PUBLIC));
+      expect(await stage.comeBack()).toEqual(REFUSED);
+    });
+
+    it('is refused if the store was built from a log that had lost the deletion', async () => {
+      const stage = await startWithNote();
+      await stage.reuseKey();
+      await compact(stage);
+      await loseStore(stage);
+      expect(await stage.comeBack()).toEqual(REFUSED);
+      expect(stage.refused[0]!.reason).toContain('cannot tell');
+      await stage.settle(stage.refused.pop()!.resend());
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+
+    it('is refused if a server of 0.3.0 has applied the reuse', async () => {
+      const stage = await startWithNote();
+      await withEarlierServer(stage, stage.reuseKey);
+      expect(await stage.comeBack()).toEqual(REFUSED);
+      expect(stage.refused[0]!.reason).toContain('a new row has its key');
+    });
+
+    it('is refused if the log has lost the deletion that a server of 0.3.0 has applied', async () => {
+      const stage = await startWithNote();
+      await withEarlierServer(stage, stage.reuseKey);
+      await compact(stage);
+      expect(await stage.comeBack()).toEqual(REFUSED);
+    });
+
+    const changeParent = ({ ann, settle }: Stage): Promise<void> =>
+      settle(ann.publish(tasks, PUBLIC));
+
+    it('follows a change of its parent that a server of 0.3.0 has applied', async () => {
+      const stage = await startWithNote();
+      await withEarlierServer(stage, () => changeParent(stage));
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+
+    it('follows a change of its parent after compaction and a restart', async () => {
+      const stage = await startWithNote();
+      await changeParent(stage);
+      await compact(stage);
+      await whileClosed(stage, () => Promise.resolve());
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+
+    it('follows a change of its parent after an erasure of other rows and a new store', async () => {
+      const stage = await startWithNote();
+      const rows = { tasks: 'erase', 'tasks/notes': 'keep', 'tasks/replies': 'keep' } as const;
+      await stage.settle(stage.cat.publish(tasks, { key: 'c', value: {} }));
+      await changeParent(stage);
+      await stage.settle(stage.server().eraseAuthor('cat', { rows }));
+      await loseStore(stage);
+      expect(await stage.comeBack()).toEqual(STORED);
+    });
+  });
+});
+
+it("stores a pending child of its user's own new row in a store from a compacted log", async () => {
+  const stage = await start();
+  await withhold('pending', stage, async () => {
+    await stage.sam.publish(tasks, { key: 'new', value: {} });
+    await stage.sam.publish(notes, { key: 'note', value: { of: 'new' } });
+  });
+  await compact(stage);
+  await loseStore(stage);
+  expect(await stage.comeBack()).toEqual(STORED);
+});
+
+it('stores the child of a tab that has just connected to a store from a compacted log', async () => {
+  const stage = await start({ showsTasks: false });
+  stage.samsPage.setOffline(true);
+  await stage.settle(stage.ann.publish(tasks, PUBLIC));
+  await compact(stage);
+  await loseStore(stage);
+  stage.samsPage.setOffline(false);
+  await stage.settle(stage.sam.publish(notes, NOTE));
+  expect(await stage.comeBack()).toEqual(STORED);
+});
+
+describe('a pending child of a tab that has shown no row', () => {
+  const startBlind = (): Promise<Stage> => start({ showsTasks: false, showsNotes: false });
+
+  it('is refused if the key was reused since, and is stored by resend()', async () => {
+    const stage = await startBlind();
+    await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+    await stage.reuseKey();
+    expect(await stage.comeBack()).toEqual(REFUSED);
+    await stage.settle(stage.refused.pop()!.resend());
+    expect(await stage.comeBack()).toEqual(STORED);
+  });
+
+  it('is refused if its parent was deleted with the room', async () => {
+    const stage = await startBlind();
+    await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+    await stage.settle(stage.server().room('firm').delete());
+    await stage.settle(stage.cat.publish(tasks, PUBLIC));
+    expect(await stage.comeBack()).toEqual(REFUSED);
+  });
+
+  it("is refused if the device's clock has gone back", async () => {
+    const stage = await startBlind();
+    await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+    await stage.reuseKey();
+    stage.samsPage.crash();
+    stage.samsPage.clockAheadMs = -DAY_MS;
+    await stage.samsPage.lead();
+    expect(await stage.comeBack()).toEqual(REFUSED);
+  });
+
+  it('is stored if the key was reused before it was made', async () => {
+    const stage = await startBlind();
+    stage.samsPage.setOffline(true);
+    await stage.reuseKey();
+    await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+    expect(await stage.comeBack()).toEqual(STORED);
+  });
+});
+
+describe('an update by a page of 0.3.0', () => {
+  const connect = ({ world }: Stage): Promise<WirePage> =>
+    WirePage.open(world, 'sam', { writer: 'earlier' });
+
+  async function update(page: WirePage, sequence: number, isRepeated = false): Promise<string> {
+    const options = { key: 'a', removed: [], sequence, isRepeated };
+    const answer = await page.answer(page.write('firm', 'tasks', { title: 'secret' }, options));
+    return answer.type === 'refused' ? answer.errorName : answer.type;
+  }
+
+  /** Returns the position of the copy. */
+  async function copyTasks(stage: Stage) {
+    const page = await connect(stage);
+    const { offset, timestampMs } = page.records(await page.follow('firm', 'tasks')).at(-1)!;
+    page.connection.destroy();
+    return { offset, timestampMs };
+  }
+
+  it('is refused if the key was reused behind its copy, and is stored by resend()', async () => {
+    const stage = await start();
+    const after = await copyTasks(stage);
+    await stage.reuseKey();
+    const page = await connect(stage);
+    await page.follow('firm', 'tasks', { after });
+    expect([await update(page, 1), await update(page, 2)]).toEqual(['Superseded', 'written']);
+  });
+
+  it('is refused if a server of 0.3.0 has applied that reuse', async () => {
+    const stage = await start();
+    const after = await copyTasks(stage);
+    await withEarlierServer(stage, stage.reuseKey);
+    const page = await connect(stage);
+    await page.follow('firm', 'tasks', { after });
+    expect(await update(page, 1, true)).toBe('Superseded');
+  });
+
+  it('is stored after an upgrade if its row has only changed', async () => {
+    const stage = await start();
+    await stage.settle(stage.ann.publish(tasks, PRIVATE));
+    await compact(stage);
+    const after = await copyTasks(stage);
+    await withEarlierServer(stage, () => stage.settle(stage.ann.publish(tasks, PUBLIC)));
+    const page = await connect(stage);
+    await page.follow('firm', 'tasks', { after });
+    expect(await update(page, 1, true)).toBe('written');
+  });
+
+  it.each([
+    [false, 'written'],
+    [true, 'Superseded'],
+  ])('with a copy from after the reuse, if repeated is %s, is %s', async (isRepeated, outcome) => {
+    const stage = await start();
+    await stage.reuseKey();
+    const after = await copyTasks(stage);
+    const page = await connect(stage);
+    await page.follow('firm', 'tasks', { after });
+    expect(await update(page, 1, isRepeated)).toBe(outcome);
+  });
+
+  it('without a copy is refused if the key was reused since its last write', async () => {
+    const stage = await start();
+    expect(await update(await connect(stage), 1)).toBe('written');
+    await stage.reuseKey();
+    expect(await update(await connect(stage), 2)).toBe('Superseded');
+    await stage.world.wait(SOON_MS);
+    const page = await connect(stage);
+    await stage.world.wait(SOON_MS);
+    expect(await update(page, 3)).toBe('written');
+    expect(await update(await connect(stage), 4)).toBe('written');
+  });
+
+  it('without a copy is refused if it is repeated', async () => {
+    const stage = await start();
+    await stage.reuseKey();
+    expect(await update(await connect(stage), 1, true)).toBe('Superseded');
+  });
+
+  it('is stored for a new program, also if that holds back further writes', async () => {
+    const stage = await start();
+    await stage.reuseKey();
+    const page = await connect(stage);
+    expect([await update(page, 1), await update(page, 2, true)]).toEqual(['written', 'written']);
+  });
+
+  it('is stored if a connected page has held it back behind a live write', async () => {
+    const stage = await start();
+    const page = await connect(stage);
+    await stage.reuseKey();
+    expect([await update(page, 1), await update(page, 2, true)]).toEqual(['written', 'written']);
+  });
+});
+
+describe.each(['write', 'call'])('a new row of a %s that is lost with the deletion', (kind) => {
+  /** Dan, who may write the former row too, returns first. */
+  async function startRestored(changesRow = false): Promise<Stage> {
+    const stage = await start();
+    const { world, ann, sam, annsPage, samsPage, settle } = stage;
+    const dansPage = new ClientPage(world, 'dan');
+    const dan = dansPage.front().room('firm');
+    await dansPage.lead();
+    const restore = await backUp(world);
+    await world.wait(SOON_MS);
+    samsPage.setOffline(true);
+    await world.result(sam.publish(notes, NOTE));
+    await settle(ann.publish(tasks, DELETED));
+    await settle(kind === 'call' ? dan.mutate(open) : dan.publish(tasks, PUBLIC));
+    if (changesRow) await settle(dan.publish(tasks, { key: 'a', value: { title: 'later' } }));
+    for (const page of [annsPage, dansPage]) page.setOffline(true);
+    await restore();
+    dansPage.setOffline(false);
+    await world.wait(SOON_MS);
+    return stage;
+  }
+
+  const valueOf = async ({ world, server }: Stage): Promise<Row | undefined> =>
+    (await world.result(server().room('firm').get(tasks, 'a')))?.value;
+
+  it('waits for the deletion, so that a late child is refused', async () => {
+    const stage = await startRestored();
+    stage.annsPage.setOffline(false);
+    await stage.world.wait(SOON_MS);
+    expect(await stage.comeBack()).toEqual(REFUSED);
+    expect(await valueOf(stage)).toEqual(PUBLIC.value);
+  });
+
+  it.each([false, true])('leaves the former row alone; it has changed: %s', async (changesRow) => {
+    const stage = await startRestored(changesRow);
+    await stage.world.wait(PATIENCE_MS);
+    expect(await stage.comeBack()).toEqual({ shownToCat: 0, refusals: [], pending: 0 });
+    expect(await valueOf(stage)).toEqual(PRIVATE.value);
+  });
 });

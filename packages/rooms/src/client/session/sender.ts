@@ -14,6 +14,8 @@ import type { ServerLink } from './server-link.ts';
  * storage has confirmed this session a moment ago.
  */
 const CONFIRMED_MS = 2_000;
+/** An older write says its age (server/admission/replaced-rows.ts). */
+const LIVE_MS = 1_000;
 /**
  * A write that has waited for a connection does not count as new if it may have the key of an event. The server then looks
  * whether a restore has changed that key (server/admission/restore-signs.ts).
@@ -175,8 +177,10 @@ export class Sender {
       const isNew = this.#neverSent.delete(sequence) && ageMs <= CONFIRMED_MS;
       const { isCancelled } = this.#outbox.pending.get(sequence) ?? write;
       const flags = isNew ? {} : { isRepeated: true, isCancelled, acceptedMs };
+      const sinceMs = this.#clock.wallTimeMs() - write.timestampMs;
+      const waitedMs = Math.abs(sinceMs) > LIVE_MS ? sinceMs : undefined;
       this.#server.send(
-        { type: 'write', sequence, room, topic, removed, defaults, origin, ...flags },
+        { type: 'write', sequence, room, topic, removed, defaults, origin, waitedMs, ...flags },
         body,
       );
     }

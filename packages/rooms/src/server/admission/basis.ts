@@ -35,6 +35,8 @@ export interface Basis {
   readonly hasMore: boolean;
   /** False for a call that has touched no row with a view or with children. */
   readonly isGuarded: boolean;
+  /** Set if a row that it writes may have taken the key of a deleted one (taken-keys.ts). */
+  readonly takesKey?: true;
 }
 
 /** 'awaited': a page may still bring what is missing. */

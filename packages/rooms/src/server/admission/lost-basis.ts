@@ -26,6 +26,7 @@ import type { Prover } from './proofs.ts';
 import { whyRowReplaced, type Sender } from './replaced-rows.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
 import { ORIGIN_UNREADABLE, hasProof, presenceOfSeen, seenBy } from './seen-basis.ts';
+import { mayMeetFormerRow, takesKey } from './taken-keys.ts';
 import type { SentWrite } from './validate-form.ts';
 import type { WritePlan } from './write-plan.ts';
 
@@ -91,7 +92,7 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   const seen = isProven ? undefined : seenBy(write);
   if (isProven) {
     const first = openBasis(sender, write, write.origin as string);
-    const presence = first ? await presenceOf(it, first, basis, touched) : 'lost';
+    const presence = first ? await presenceOf(it, place, first, basis, touched) : 'lost';
     if (presence === 'awaited') waitForLostWrite(sender, partition, write);
     if (presence !== 'present') return 'reason' in verdict ? verdict : BASIS_LOST;
   } else if (seen === 'unreadable') {
@@ -116,7 +117,10 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
     (await whyPremiseFailed(sender, partition, write, keys)) ??
     (await whyRowReplaced(sender, partition, write, shown, touched, changed));
   if (failure !== undefined) return failure;
-  const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, basis, listedMax));
+  const sealed: Basis = (await takesKey(place, partition, touched))
+    ? { ...basis, takesKey: true }
+    : basis;
+  const proof = textHeader(PROOF_HEADER, sealBasis(sender, write, sealed, listedMax));
   if ('headers' in verdict) return { ...verdict, headers: [...verdict.headers, proof] };
   const last = verdict.records.at(-1)!;
   const proven = { ...last, headers: [...last.headers!, proof] };
@@ -188,13 +192,17 @@ function rowsOf(write: SentWrite, verdict: Accepted | Prepared): WrittenRow[] {
 /** `first` is the basis on which the write was accepted. The other two say what it has met now. */
 async function presenceOf(
   { partition, write }: Based,
+  place: Place,
   first: Basis,
   now: Basis,
-  { rows, ancestors }: Touched,
+  touched: Touched,
 ): Promise<Presence> {
+  const { rows, ancestors } = touched;
   const { room } = write;
   const acceptedMs = write.acceptedMs!;
-  const isSameResult = first.written === now.written;
+  const isSameResult =
+    first.written === now.written &&
+    !mayMeetFormerRow(first, changedRowsOf(place, touched), acceptedMs);
   if (!first.isGuarded || first.versions === now.versions) return 'present';
   // If the write leaves the same rows as then, only their ancestors can make a difference.
   const met = isSameResult ? rows.filter(({ key }) => ancestors.has(key!)) : rows;

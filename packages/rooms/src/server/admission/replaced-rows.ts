@@ -1,6 +1,7 @@
 /**
  * A write names its row and its parent only by their keys. If such a row is deleted while the write is pending or lost, anybody
- * may make a new row with that key, which a view shows to other users. So the write is refused if somebody else has done that.
+ * may make a new row with that key, which a view shows to other users. So the write is refused if somebody else has done that,
+ * or if the server cannot rule it out.
  */
 import { hashOfText } from '../../records/digest.ts';
 import type { RoomStore } from '../../store/state/room-store.ts';
@@ -8,9 +9,12 @@ import type { Seen } from '../../wire/seen.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import { lastReuseOf } from '../log/reused-keys.ts';
+import { hadReached, isAtOrBefore, lineageOf, type Point } from '../log/row-lineage.ts';
 import { resentTimeKeyOf } from '../log/row-versions.ts';
 import type { Refused } from '../log/writes/write.ts';
+import type { Allowance } from '../users/allowance.ts';
 import type { Touched } from './basis.ts';
+import { READS_PER_RECORD } from './metering.ts';
 import type { SentWrite } from './validate-form.ts';
 
 const PARENT_REPLACED: Refused = {
@@ -25,13 +29,51 @@ const ROW_REPLACED: Refused = {
     'the row has been deleted, and a new row has its key: other users might see this change if it is made to that row',
 };
 
+const MAYBE_REPLACED: Refused = {
+  errorName: 'Superseded',
+  reason:
+    'the row or one of its parents has changed since this write was made, and the server cannot tell any more whether a new row has taken its key: other users might see this write if it is stored',
+};
+
+/** What the server can tell of a pending write whose page says neither its age nor what it had shown (connections/write-ages.ts). */
+export interface Estimate {
+  /** The write was not made before. */
+  readonly earliest: Point;
+  /** It is later than that if the write may have been sent before, and its page has received records since. */
+  readonly likely: Point;
+}
+
 export interface Sender {
   readonly author: string;
+  readonly allowance?: Allowance;
   /** Whether the write may have been made before its page connected. */
   readonly mayHaveWaited: true | undefined;
   /** The last record that the store had when the write arrived. The write may have waited in the server since. */
   readonly offsetAtArrival: number | undefined;
+  /** When the write was made, by this server's clock. Set if it has waited on its device, or has no `offsetAtArrival`. */
+  readonly madeMs?: number | undefined;
+  /** Whether it has waited on its device for more than a moment. */
+  readonly hasWaited?: true | undefined;
+  /** Undefined unless it is a write of a page of 0.3.0 that may have waited for a connection. */
+  estimateIn?(store: RoomStore): Estimate | undefined;
 }
+
+/** What a write knew of one row. */
+interface Knowledge {
+  readonly point: Point;
+  /** From where the log is searched if the store may lack a note. Undefined for a live write. */
+  readonly searchedFrom: Point | undefined;
+  readonly wasShown: boolean;
+}
+
+interface Question {
+  readonly sender: Sender;
+  readonly partition: FollowedPartition;
+  readonly write: SentWrite;
+  readonly seen: Seen | undefined;
+}
+
+type Fate = 'kept' | 'replaced' | 'unknown';
 
 /**
  * For a write whose basis is present. `seen` is what the tab of a pending write had shown.
@@ -40,54 +82,77 @@ export interface Sender {
 export async function whyRowReplaced(
   sender: Sender,
   partition: FollowedPartition,
-  { acceptedMs, call }: SentWrite,
+  write: SentWrite,
   seen: Seen | undefined,
   { rows, ancestors }: Touched,
   changed: readonly LogRecord[],
 ): Promise<Refused | undefined> {
-  if (ancestors.size === 0 && changed.length === 0) return undefined;
-  const isReplaced = (store: RoomStore, row: LogRecord, mayCreate = false): boolean =>
-    acceptedMs === undefined
-      ? isNewToTab(store, row, sender, seen, mayCreate)
-      : isNewSince(store, row, sender, acceptedMs);
-  return partition.ask((store) => {
-    if (rows.some((row) => ancestors.has(row.key!) && isReplaced(store, row)))
-      return PARENT_REPLACED;
-    return changed.some((row) => isReplaced(store, row, call !== undefined))
-      ? ROW_REPLACED
-      : undefined;
-  });
-}
-
-/** Offsets repeat after a restore, so the time decides. lost-writes.ts has dealt with a deletion of the room. */
-function isNewSince(
-  store: RoomStore,
-  row: LogRecord,
-  { author }: Sender,
-  acceptedMs: number,
-): boolean {
-  const reuse = lastReuseOf(store, row, author);
-  return reuse !== undefined && !reuse.isOwn && reuse.acceptedMs > acceptedMs;
+  const question: Question = { sender, partition, write, seen };
+  for (const row of rows) {
+    const fate = ancestors.has(row.key!) ? await fateOf(question, row, false) : 'kept';
+    if (fate !== 'kept') return fate === 'replaced' ? PARENT_REPLACED : MAYBE_REPLACED;
+  }
+  for (const row of changed) {
+    const fate = await fateOf(question, row, write.call !== undefined);
+    if (fate !== 'kept') return fate === 'replaced' ? ROW_REPLACED : MAYBE_REPLACED;
+  }
+  return undefined;
 }
 
 /** `mayCreate` says that the write also makes sense without the row. */
-function isNewToTab(
+async function fateOf(question: Question, row: LogRecord, mayCreate: boolean): Promise<Fate> {
+  const { sender, partition, write } = question;
+  const { author } = sender;
+  const changed = await partition.ask((store) => {
+    const knowledge = knowledgeOf(question, store, row);
+    if (isAtOrBefore(row, knowledge.point)) return undefined;
+    const { deletedAt } = store.rooms.get(row.room);
+    return { ...knowledge, deletedAt, reuse: lastReuseOf(store, row, author) };
+  });
+  if (changed === undefined) return 'kept';
+  const { point, wasShown, deletedAt, reuse } = changed;
+  let { searchedFrom } = changed;
+  if (reuse !== undefined) {
+    const isNew = !reuse.isOwn && !isAtOrBefore(reuse, point);
+    if (isNew && !(mayCreate && (await hadReached(partition, reuse.deletedAt + 1, point))))
+      return 'replaced';
+    if (searchedFrom && !isAtOrBefore(reuse, searchedFrom)) searchedFrom = { offset: reuse.offset };
+  } else if (write.acceptedMs === undefined && (wasShown || row.author !== author)) {
+    // The deletion of a room leaves no tombstones, so nothing has noted who has made the row. lost-writes.ts covers lost writes.
+    const known = searchedFrom ?? point;
+    const wasLogEmpty = 'offset' in known && known.offset < 0;
+    if (!wasLogEmpty && !(await hadReached(partition, deletedAt + 1, known))) return 'replaced';
+  }
+  if (searchedFrom === undefined || isAtOrBefore(row, searchedFrom)) return 'kept';
+  const lineage = await lineageOf(partition, row, searchedFrom, (versions) =>
+    sender.allowance?.take('work', versions / READS_PER_RECORD),
+  );
+  if (lineage.type === 'kept' || lineage.first?.author === author) return 'kept';
+  if (lineage.type === 'unknown') return 'unknown';
+  return mayCreate && isAtOrBefore(lineage.deletion, searchedFrom) ? 'kept' : 'replaced';
+}
+
+function knowledgeOf(
+  { sender, write: { acceptedMs }, seen }: Question,
   store: RoomStore,
   row: LogRecord,
-  { author, mayHaveWaited, offsetAtArrival }: Sender,
-  seen: Seen | undefined,
-  mayCreate: boolean,
-): boolean {
+): Knowledge {
+  // Offsets repeat after a restore, so the time decides.
+  if (acceptedMs !== undefined)
+    return { point: { atMs: acceptedMs }, searchedFrom: { atMs: acceptedMs }, wasShown: false };
+  const { mayHaveWaited, offsetAtArrival, madeMs, hasWaited } = sender;
+  const estimate = seen === undefined ? sender.estimateIn?.(store) : undefined;
+  if (estimate !== undefined)
+    return { point: estimate.earliest, searchedFrom: estimate.likely, wasShown: false };
   const shown = seen && shownOffsetOf(store, row, seen);
   // The position of a connected tab stays behind the changes that it does not show.
-  const known = shown ?? (mayHaveWaited && seen?.[0]) ?? offsetAtArrival;
-  if (known === undefined || row.offset <= known) return false;
-  const reuse = lastReuseOf(store, row, author);
-  if (reuse !== undefined)
-    return !reuse.isOwn && (mayCreate ? reuse.deletedAt : reuse.offset) > known;
-  // The deletion of a room leaves no tombstones, so nothing has noted who has made the row.
-  const { deletedAt } = store.rooms.get(row.room);
-  return known >= 0 && known < deletedAt && (shown !== undefined || row.author !== author);
+  const offset = shown ?? (mayHaveWaited && seen?.[0]);
+  let point: Point;
+  if (offset !== undefined) point = { offset };
+  else if (madeMs !== undefined) point = { atMs: madeMs };
+  else point = { offset: offsetAtArrival ?? -1 };
+  const searchedFrom = mayHaveWaited && hasWaited ? point : undefined;
+  return { point, searchedFrom, wasShown: shown !== undefined };
 }
 
 /** Where the log now has the earliest version of the row that the tab names. Undefined if it names no stored one. */

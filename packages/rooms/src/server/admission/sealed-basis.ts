@@ -18,7 +18,7 @@ const OFFSET_BYTES = 7;
 const HEAD_BYTES = 1 + 2 * DIGEST_BYTES;
 const VERSION_BYTES = 1 + OFFSET_BYTES + TAG_BYTES;
 
-const [HAS_MORE, IS_GUARDED] = [1, 2];
+const [HAS_MORE, IS_GUARDED, TAKES_KEY] = [1, 2, 4];
 const [IS_LISTED, IS_ANCESTOR, IS_RESENDABLE] = [1, 2, 4];
 
 type Name = Pick<SentWrite, 'topic' | 'room' | 'sequence'>;
@@ -37,7 +37,10 @@ const ciphered = (key: Uint8Array, nonce: Uint8Array, bytes: Uint8Array): Uint8A
 
 export function sealBasis(prover: Prover, write: Name, basis: Basis, listedMax: number): string {
   const plain = new Uint8Array(HEAD_BYTES + listedMax * VERSION_BYTES);
-  plain[0] = (basis.hasMore ? HAS_MORE : 0) | (basis.isGuarded ? IS_GUARDED : 0);
+  plain[0] =
+    (basis.hasMore ? HAS_MORE : 0) |
+    (basis.isGuarded ? IS_GUARDED : 0) |
+    (basis.takesKey ? TAKES_KEY : 0);
   plain.set(hexToBytes(basis.written + basis.versions), 1);
   for (const [index, { offset, tag, isAncestor, isResendable }] of basis.listed.entries()) {
     const at = HEAD_BYTES + index * VERSION_BYTES;
@@ -74,5 +77,6 @@ export function openBasis(prover: Prover, write: Name, proof: string): Basis | u
     listed,
     hasMore: has(0, HAS_MORE),
     isGuarded: has(0, IS_GUARDED),
+    ...(has(0, TAKES_KEY) && { takesKey: true }),
   };
 }

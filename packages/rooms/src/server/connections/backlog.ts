@@ -14,17 +14,20 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 import { utf8Encode } from '@odradek/protocol/utf8';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { Position } from '../../records/room-record.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import type { FromPage, MessageOf } from '../../wire/messages.ts';
+import type { Estimate } from '../admission/replaced-rows.ts';
 import type { SentWrite } from '../admission/validate-form.ts';
 import { mayShowLostRows } from '../log/database-losses.ts';
 import { hasDatabase, restartedMs } from '../log/lost-calls.ts';
 import { restoredMsOf } from '../log/restore-time.ts';
 import { isPositionUndone } from '../log/undone-states.ts';
-import { AwaitsLostWrite, type Write } from '../log/writes/write.ts';
+import { AwaitsLostWrite, type Outcome, type Write } from '../log/writes/write.ts';
 import { hasViews, topicIn } from '../readers/queries/query-names.ts';
 import type { Services } from '../services.ts';
 import type { Page } from './page.ts';
 import { UndoneLanes, type Lane } from './undone-lanes.ts';
+import { WriteAges } from './write-ages.ts';
 
 /** A page with further writes sends the next one within this time. */
 const QUIET_MS = 5000;
@@ -77,6 +80,7 @@ export class Backlog {
   /** The positions that have yet to be compared with the log. */
   #unjudged: Map<string, NamedPosition> | undefined;
   #undoneLanes: UndoneLanes | undefined;
+  #ages: WriteAges | undefined;
   /** Undefined unless some wait. Meanwhile the page shows what is lost, so each of its writes is part of the backlog. */
   #repairs: Repairs | undefined;
   /** While rows say that lanes are undone, the server waits for the end of the backlog, and then for the answer to a ping. */
@@ -137,6 +141,7 @@ export class Backlog {
     }
     // A later release connects for earlier tabs only rarely, so its positions are judged when one of these writes.
     if (!isOfEarlierRelease) return undefined;
+    this.#usedAges().notePosition({ room, topic }, position.offset);
     return this.#judge(key)?.then((isUndone) => (isUndone ? this.#whenRepairable() : undefined));
   }
 
@@ -148,7 +153,10 @@ export class Backlog {
   /** Takes each write as it arrives. */
   add(write: Member): void {
     // Later releases name their defaults.
-    if (write.defaults !== undefined || !this.mayInclude(write)) return;
+    if (write.defaults !== undefined) return;
+    const ages = this.#usedAges();
+    ages.noteWrite(write);
+    if (!this.mayInclude(write)) return ages.noteLive(write, this.#services.clock.wallTimeMs());
     if (this.#refused?.delete(contentOf(write))) return;
     (this.#unanswered ??= new Map()).set(write, this.#services.clock.monotonicMs());
     this.#unansweredBytes += write.bytes;
@@ -158,10 +166,15 @@ export class Backlog {
     return this.#unanswered?.has(write) ?? false;
   }
 
-  onAnswer(write: Member, isRefused: boolean): void {
+  /** Undefined unless the write is part of the backlog. */
+  estimateOf(write: Member, store: RoomStore): Estimate | undefined {
+    return this.has(write) ? this.#usedAges().estimateOf(write, store) : undefined;
+  }
+
+  onAnswer(write: Member, outcome: Outcome): void {
     if (!this.#unanswered?.delete(write)) return;
     this.#unansweredBytes -= write.bytes;
-    if (isRefused && write.isUndone) {
+    if ('reason' in outcome && (write.isUndone || outcome.errorName === 'Superseded')) {
       const refused = (this.#refused ??= new Set()).add(contentOf(write));
       if (refused.size > REFUSALS_MAX) refused.delete(refused.values().next().value!);
     }
@@ -258,6 +271,14 @@ export class Backlog {
     this.#awaitEnd();
     this.#unjudged?.delete(key);
     return isUndone;
+  }
+
+  #usedAges(): WriteAges {
+    const { clock } = this.#services;
+    return (this.#ages ??= new WriteAges(
+      this.#writer,
+      clock.wallTimeMs() - (clock.monotonicMs() - this.#startMs),
+    ));
   }
 
   #usedLanes(): UndoneLanes {

@@ -123,6 +123,7 @@ const FIELDS: {
   },
   write: {
     acceptedMs: optional(number),
+    waitedMs: optional(Number.isFinite),
     origin: optional((value) => number(value) || proof(value)),
     sequence: number,
     room: name,

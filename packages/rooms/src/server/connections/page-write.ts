@@ -4,6 +4,7 @@ import { callOf, type Call } from '../../mutations/call.ts';
 import { tableOfKey } from '../../queries/tables.ts';
 import { EDITED_HEADER } from '../../records/changes.ts';
 import type { Content } from '../../records/room-record.ts';
+import type { RoomStore } from '../../store/state/room-store.ts';
 import type { DelayName, FromPage, MessageOf } from '../../wire/messages.ts';
 import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
@@ -21,6 +22,7 @@ import {
 } from '../admission/provenance.ts';
 import { whyPremiseFailed } from '../admission/premises.ts';
 import { decideRepetition } from '../admission/repetitions.ts';
+import type { Estimate } from '../admission/replaced-rows.ts';
 import { shownBy } from '../admission/seen-basis.ts';
 import { CallRunner, type CallVerdict } from '../admission/mutations/call-runner.ts';
 import { UNDONE } from '../admission/mutations/undone-calls.ts';
@@ -94,6 +96,10 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   declare mayHaveWaited: true | undefined;
   /** Only a write under a view gets the property. */
   declare offsetAtArrival: number | undefined;
+  /** Only a write under a view that has waited, on its device or for the store, gets the property. */
+  declare madeMs: number | undefined;
+  /** Only a write under a view that has waited on its device gets the property. */
+  declare hasWaited: true | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -159,7 +165,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     this.who = account.id;
     this.#owner = owner;
     this.#plan = plan!;
-    if (plan?.topicHasViews) this.#noteArrival(plan);
+    if (plan?.topicHasViews) this.#noteArrival(plan, message.waitedMs);
     if (acceptedMs && typeof this.origin === 'string' && !callOf(content) && !targetIn(content))
       [this.origin, this.provenance] = splitProvenance(this.origin);
     else if (!acceptedMs && typeof this.origin === 'string' && namesFormerEvent(this.origin)) {
@@ -302,17 +308,26 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     return isResent ? decideResent(resent) : decideRepetition(resent, repeatedMs!);
   }
 
-  #noteArrival(plan: WritePlan): void {
+  #noteArrival(plan: WritePlan, waitedMs: number | undefined): void {
     const partition = this.services.logs.at(plan.topic.name, plan.partition)?.partition;
     if (partition?.hasCaughtUp) this.offsetAtArrival = partition.nextOffset - 1;
     if (this.isRepeated || this.#owner.backlog?.mayInclude(this) || !partition?.hasCaughtUp)
       this.mayHaveWaited = true;
+    if (waitedMs !== undefined) this.hasWaited = true;
+    else if (partition?.hasCaughtUp) return;
+    const ageMs = waitedMs ?? 0;
+    // After the device's clock has gone back, the write may be of any age.
+    this.madeMs = ageMs < 0 ? 0 : this.services.clock.wallTimeMs() - ageMs;
   }
 
   #repeatedMs(): number | undefined {
     if (this.origin === undefined || !this.#plan.table?.hasSets) return undefined;
     const { boundMs, offset } = shownBy(this);
     return offset === undefined ? boundMs : undefined;
+  }
+
+  estimateIn(store: RoomStore): Estimate | undefined {
+    return this.hasWaited ? undefined : this.#owner.backlog?.estimateOf(this, store);
   }
 
   onLeftOut(fields: readonly string[]): void {

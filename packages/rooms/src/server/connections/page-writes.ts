@@ -135,7 +135,7 @@ export class PageWrites extends PageLedger<PageWrite> implements WriteOwner {
     const { sequence, room, topic } = write;
     assert(this.remove(write), 'a write is answered once');
     write.release();
-    this.backlog?.onAnswer(write, 'reason' in outcome);
+    this.backlog?.onAnswer(write, outcome);
     if ('offset' in outcome) {
       this.writtenCount++;
       counters.countWrite(topic, 'Written');

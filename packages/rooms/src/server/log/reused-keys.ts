@@ -35,6 +35,10 @@ export function noteReuse(writes: RoomStore['writes'], row: LogRecord, deletedAt
   if (author !== null) writes.add(room, reuseKeyOf(key, author), OFFSET, offset);
 }
 
+/** Also if the room has been deleted since. */
+export const isKeyReused = ({ writes }: RoomStore, room: string, key: string): boolean =>
+  typeof writes.find(room, reuseKeyOf(key), OFFSET) === 'object';
+
 /** Undefined if the key has not been reused since the room was last deleted. */
 export function lastReuseOf(
   { writes, rooms }: RoomStore,

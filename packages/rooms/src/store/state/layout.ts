@@ -156,6 +156,10 @@ export interface Header {
   lastPieceId?: number | undefined;
   /** The index of files has the records below. It falls behind `end` while a server without files writes the store. */
   filesEnd?: number | undefined;
+  /** If a row has taken the key of one that was deleted from this offset on, the store has noted that (server/log/reused-keys.ts). */
+  reusesFrom?: number | undefined;
+  /** It falls behind `end` while a version without these two fields writes the store. */
+  reusesEnd?: number | undefined;
   hasGarbage: boolean;
   /** Whether the engine's files may have something that must be erased. */
   needsErasure: boolean;

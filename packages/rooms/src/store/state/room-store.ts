@@ -54,6 +54,11 @@ export class RoomStore {
     this.files = shared.unusedFileMs === undefined ? undefined : new FileIndex(shared, this);
   }
 
+  /** As in `Header`. */
+  get reusesFrom(): number {
+    return this.#shared.header.reusesFrom ?? 0;
+  }
+
   /** Runs one step of a long read when it is its turn. */
   step<Result>(work: () => Result): Promise<Result> {
     return this.#shared.slices.step(work);

@@ -274,6 +274,7 @@ export class Rows {
         const place = table.get(placeKey, PLACE);
         if (isInLog && place !== undefined && place[1] >= sinceMs) continue;
         table.delete(key);
+        header.reusesFrom = Math.max(header.reusesFrom ?? 0, record.offset + 1);
         if (place !== undefined) this.#history.addVersions(roomKey, record.key!, versionsIn(place));
         table.delete(placeKey);
       }

@@ -72,9 +72,14 @@ export class Writes {
     return this.#lists.read(this.#nameOf(room, writer), EVERYTHING, 1, true)[0]?.[0] ?? -1;
   }
 
-  /** Of the writes with the highest sequences, newest first, without the refused ones. */
-  latestOffsets(room: string, writer: string, count: number): number[] {
-    const writes = this.#lists.read(this.#nameOf(room, writer), EVERYTHING, count, true);
+  /** Of the writes with the highest sequences below `before`, newest first, without the refused ones. */
+  latestOffsets(room: string, writer: string, count: number, before = Infinity): number[] {
+    const writes = this.#lists.read(
+      this.#nameOf(room, writer),
+      { ...EVERYTHING, before },
+      count,
+      true,
+    );
     return writes.flatMap(([, offset, isRefused]) => (isRefused ? [] : offset));
   }
 
