@@ -6,6 +6,7 @@ import { backUp, whileStopped } from '../testing/backups.ts';
 import { ROOM } from '../testing/attachment-world.ts';
 import { watched } from '../testing/client-page.ts';
 import {
+  KEY_IN_DOUBT,
   PATIENCE_MS,
   SECRET,
   SECRETS,
@@ -108,7 +109,7 @@ describe('a pending write under a view', () => {
   });
 
   it.each([0, MINUTE_MS, -MINUTE_MS])(
-    'is stored after mere restarts that move the clock by %i ms',
+    'is not taken for one from before a restore after mere restarts that move the clock by %i ms',
     async (offsetMs) => {
       const { world, bob, compact, writeSecrets, setServerClock } = await startUnnoted();
       await writeSecrets();
@@ -116,7 +117,8 @@ describe('a pending write under a view', () => {
       await whileStopped(world, async () => setServerClock(offsetMs));
       await compact();
       await bob.comeBack();
-      expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
+      const others = bob.reasons().filter((reason) => !KEY_IN_DOUBT.test(reason));
+      expect([bob.front.getSnapshot().pending, others]).toEqual([0, []]);
     },
   );
 });

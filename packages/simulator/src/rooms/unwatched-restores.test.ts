@@ -7,6 +7,7 @@ import { ROOM } from '../testing/attachment-world.ts';
 import { backUp, whileStopped } from '../testing/backups.ts';
 import { hideFields, watched } from '../testing/client-page.ts';
 import {
+  KEY_IN_DOUBT,
   PATIENCE_MS,
   SECRET,
   SECRETS,
@@ -114,10 +115,16 @@ async function startStage(
     expect([bob.front.getSnapshot().pending, bob.refusals()]).toEqual([0, []]);
   }
 
+  async function expectOnlyKeyInDoubt(): Promise<void> {
+    await bob.comeBack();
+    expect(bob.reasons()).toEqual(SECRETS.map(() => expect.stringMatching(KEY_IN_DOUBT)));
+  }
+
   const rebuild = () => whileStopped(world, async () => server.store.lose());
   return {
     ...{ ...stage, server, produce, importRows, publish, writeSecrets, compact, rebuild, restart },
     ...{ writtenNotes, deleteNotes, serveAsEarlierRelease, expectRefused, expectStored },
+    expectOnlyKeyInDoubt,
   };
 }
 
@@ -232,7 +239,7 @@ describe('a pending write under a view is refused', () => {
   });
 });
 
-describe('a pending write under a view is stored', () => {
+describe('a pending write under a view is not taken for one from before a restore', () => {
   it('after a stop, writes of a program, and compaction', async () => {
     const stage = await startStage();
     await stage.produce();
@@ -240,7 +247,7 @@ describe('a pending write under a view is stored', () => {
     await stage.run(stage.server.stop());
     await stage.compact(stage.produce);
     await stage.rebuild();
-    await stage.expectStored();
+    await stage.expectOnlyKeyInDoubt();
   });
 
   it('after a crash, a start, and compaction', async () => {
@@ -261,7 +268,7 @@ describe('a pending write under a view is stored', () => {
     await stage.deleteNotes();
     await stage.compact(stage.produce);
     await stage.rebuild();
-    await stage.expectStored();
+    await stage.expectOnlyKeyInDoubt();
   });
 
   it('after a restart of the broker alone, and compaction', async () => {
@@ -276,7 +283,7 @@ describe('a pending write under a view is stored', () => {
     await world.wait(MINUTE_MS);
     await stage.compact();
     await stage.rebuild();
-    await stage.expectStored();
+    await stage.expectOnlyKeyInDoubt();
   });
 
   it('if its position is that of records which were written while no server ran', async () => {
@@ -314,7 +321,7 @@ describe('a pending write under a view is stored', () => {
       }
       await stage.compact();
       await stage.rebuild();
-      await stage.expectStored();
+      await stage.expectOnlyKeyInDoubt();
     },
   );
 

@@ -93,6 +93,7 @@ export async function start({ client, isNoted = true, layout }: StartOptions = {
           (write) => write as { origin: string },
         ),
       refusals: () => refused.map((it) => it.errorName),
+      reasons: () => refused.map((it) => it.reason),
       comeBack: (waitMs = RETURN_MS) => (page.setOffline(false), world.wait(waitMs)),
     };
   }
@@ -119,6 +120,12 @@ export async function start({ client, isNoted = true, layout }: StartOptions = {
 }
 
 export type User = Awaited<ReturnType<typeof start>>['bob'];
+
+/**
+ * The reasons for `SECRETS` if a store from a compacted log cannot rule out that the row's key was reused. A server gives
+ * them only after it has found no sign of a restore.
+ */
+export const KEY_IN_DOUBT = /has taken its key|an earlier write was refused/;
 
 export const SECRETS: [string, (room: User['room']) => Promise<RoomWrite>][] = [
   ['an update', (room) => room.update(tasks, 'a', { title: SECRET })],

@@ -17,6 +17,11 @@ it('opens a stored proof', () => {
   });
 });
 
+it('opens a stored proof of a write that has taken a key', () => {
+  const proof = 'Fgjc1UlfbIcjzlNyAa+kdMbymIF8SS7ZVEUyJ1krrLiHeszQain3MhbeUQ==';
+  expect(openBasis(prover, write, proof)).toMatchObject({ listed: [], takesKey: true });
+});
+
 it('opens no proof that is damaged, or of another write', () => {
   for (const proof of [
     '',
