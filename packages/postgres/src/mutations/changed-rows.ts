@@ -1,5 +1,5 @@
 /** Reads changes that no bridge has brought to the rooms yet. Tables are named `TOPIC/TABLE`, or by their topic. */
-import type { RowChange } from '@odradek/rooms/bridges';
+import { splitName, type RowChange } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
@@ -34,9 +34,13 @@ export interface Noted {
 export const PAUSE = "table_name || ': ' || problem";
 
 /** Whether a stored key, or the name of an audience, belongs to one of the tables. */
-const isIn = (topic: string, key: string, tables: readonly string[]): string =>
+export const isIn = (topic: string, key: string, tables: readonly string[]): string =>
   `${topic} || coalesce('/' || substring(${key} from ${literal('^\\x1f([^\\x1f]+)\\x1f')}), '')
    = any(array[${tables.map(literal).join(', ')}])`;
+
+export const topicsOf = (tables: readonly string[]): string[] => [
+  ...new Set(tables.map((it) => splitName(it)[0])),
+];
 
 export const audiencesOf = (tables: readonly string[]): string =>
   `select * from odradek.audiences where ${isIn('topic', 'name', tables)}`;
@@ -44,6 +48,16 @@ export const audiencesOf = (tables: readonly string[]): string =>
 /** An SQL condition. While it holds, the triggers add no notes. */
 export const ARE_NOTES_FULL =
   "pg_sequence_last_value('odradek.note_numbers') > pg_sequence_last_value('odradek.note_limit')";
+
+/**
+ * An SQL condition on `it`, an evaluated row of `audience`. A value that its room has been shown already reveals nothing. The
+ * digest is that of `odradek.refresh`.
+ */
+export const IS_SHOWN_ALREADY = `exists (
+  select from odradek.shown
+  where shown.audience = audience.id and shown.id = it.id collate "C" and shown.room = it.room collate "C"
+    and shown.key = it.key collate "C" and digest = hashtextextended(it.value collate "C", audience.version)
+  offset 0)`;
 
 /** An SQL expression for a warning that a row of these audiences can change without a note, and so without any check. */
 export const blindSpotOf = (audiences: string): string => `(
@@ -135,7 +149,7 @@ export async function waitingFor(
        select 2, id, room, topic, key, value, version from ${NEW_CHANGES} as it where ${isWanted}
        limit ${WAITING_MAX + 1}
      ) as it order by stage, position`,
-    [log, rooms, [...new Set(tables.map((it) => it.split('/')[0]))]],
+    [log, rooms, topicsOf(tables)],
   );
   checkWaiting(changes.length);
   const notes = `select * from (${COMMITTED_NOTES}) as it where audience.finders ? tag::text`;
@@ -180,13 +194,23 @@ const unreconciled = (sql: Queryable, log: string, tables: readonly string[]): P
     [log],
   );
 
-async function allIdsOf(sql: Queryable, { audience }: Noted): Promise<string[]> {
+/** The first ids of the audience's table. */
+export async function someIdsOf(
+  sql: Queryable,
+  { audience }: Noted,
+  count: number,
+): Promise<string[]> {
   const rows = await select<{ id: string }>(
     sql,
-    `select it.id from odradek.audiences as audience, odradek.list(audience, null, ${WAITING_MAX + 1}) as it (id)
+    `select it.id from odradek.audiences as audience, odradek.list(audience, null, ${count}) as it (id)
      where audience.id = $1`,
     [audience],
   );
-  checkWaiting(rows.length);
-  return [...new Set(rows.map(({ id }) => id))];
+  return rows.map(({ id }) => id);
+}
+
+async function allIdsOf(sql: Queryable, noted: Noted): Promise<string[]> {
+  const ids = await someIdsOf(sql, noted, WAITING_MAX + 1);
+  checkWaiting(ids.length);
+  return [...new Set(ids)];
 }

@@ -8,6 +8,7 @@ import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
 import {
   ARE_NOTES_FULL,
+  IS_SHOWN_ALREADY,
   OWN_NOTES,
   PAUSE,
   blindSpotOf,
@@ -91,17 +92,11 @@ const publishedValues = (sql: Queryable): Promise<NewValue[]> =>
      where transaction = pg_current_xact_id() and topic <> '' and value is not null limit ${VALUES_MAX + 1}`,
   );
 
-/** A value that its room has been shown already reveals nothing. The digest is that of `odradek.refresh`. */
 const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<NewValue[]> =>
   select(
     sql,
     `select it.room, topic, it.key, it.value, version, true as "isOfTable", it.problem
      from odradek.audiences as audience, odradek.evaluate(audience, $2::text[]) as it
-     where audience.id = $1 and not exists (
-       select from odradek.shown
-       where shown.audience = $1 and shown.id = it.id collate "C" and shown.room = it.room collate "C"
-         and shown.key = it.key collate "C" and digest = hashtextextended(it.value collate "C", audience.version)
-       offset 0
-     ) limit ${VALUES_MAX + 1}`,
+     where audience.id = $1 and not ${IS_SHOWN_ALREADY} limit ${VALUES_MAX + 1}`,
     [audience, ids],
   );

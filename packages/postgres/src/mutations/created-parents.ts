@@ -7,6 +7,7 @@ import type { CreatedRows, OrphanCheck, OutsideCall } from '@odradek/rooms/bridg
 import { inTransaction, type Pool, type Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Opened, type Refused } from './call-record.ts';
+import type { CatchUp } from './catch-up.ts';
 import {
   ARE_NOTES_FULL,
   OWN_NOTES,
@@ -43,6 +44,7 @@ export interface OpenCall {
   readonly opened: Opened;
   readonly lockTimeoutMs: number;
   readonly locks: ParentLocks;
+  readonly catchUp: CatchUp;
 }
 
 /** It would not help to run the call again. */

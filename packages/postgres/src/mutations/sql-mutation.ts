@@ -1,14 +1,16 @@
 /** Runs the server's half of a mutation as a transaction. */
 import type { Caller, MutationContext, Table } from '@odradek/rooms';
 import { failureOf, isOutage, refusalIn, storedResult } from '@odradek/rooms/bridges';
-import type { GuardedOutsideCall, OutsideFunction } from '@odradek/rooms/bridges';
+import type { GuardedOutsideCall, OutsideFunction, ReuseCheck } from '@odradek/rooms/bridges';
 import type { Pool, Queryable } from '../pool.ts';
 import { append } from './append.ts';
 import { callPoolOf } from './call-pool.ts';
 import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
 import type { Answer, Opened, Verdict } from './call-record.ts';
+import { CatchUp, RoomsBehind, noLag, type Lag } from './catch-up.ts';
 import { refusalOfEscape } from './confined-calls.ts';
 import { refusalOfAdoption } from './created-parents.ts';
+import { refusalOfReuse } from './late-calls.ts';
 import { checkIsolation, type SqlMutationOptions } from './options.ts';
 import { ParentLocks } from './parent-locks.ts';
 import { poolViewOf } from './pool-view.ts';
@@ -39,6 +41,14 @@ const RUNS_MAX = 10;
  * The first runs do not, because that holds up the others for longer, and can cause a deadlock.
  */
 const OPTIMISTIC_RUNS = 2;
+
+const lags = new WeakMap<ReuseCheck, Lag>();
+
+function lagOf({ reuses, givenUpFor }: GuardedOutsideCall<unknown>): Lag {
+  if (reuses === undefined || givenUpFor) return noLag();
+  if (!lags.has(reuses)) lags.set(reuses, noLag());
+  return lags.get(reuses)!;
+}
 
 export function outsideFunctionOf<Args>(
   pool: Pool,
@@ -78,9 +88,12 @@ export function outsideFunctionOf<Args>(
     sql: Queryable,
     lockTimeoutMs: number,
   ): Promise<Answer> {
-    const { givenUpFor, orphans } = call;
+    const { givenUpFor, orphans, reuses } = call;
     let { isolation } = options;
     const locks = new ParentLocks(sql);
+    const catchUp = new CatchUp(call, sql, lagOf(call));
+    const isLate = reuses?.isLate() === true;
+    await catchUp.wait(onCommit);
     for (let runs = 1; ; runs++) {
       try {
         const opened = await openCall(sql, call, isolation, lockTimeoutMs);
@@ -90,19 +103,23 @@ export function outsideFunctionOf<Args>(
           ? failureOf(name, givenUpFor)
           : await call.whyUndone?.(opened.incarnation);
         let verdict = terms && 'reason' in terms ? terms : await decide(call, sql, opened);
-        const open = { name, call, pool, sql, opened, lockTimeoutMs, locks };
+        const open = { name, call, pool, sql, opened, lockTimeoutMs, locks, catchUp };
         if (terms && 'whyExceeded' in terms && !('reason' in verdict))
           verdict = (await refusalOfEscape(open, terms)) ?? verdict;
         if (orphans !== undefined && !('reason' in verdict))
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;
+        if (isLate && !('reason' in verdict))
+          verdict = (await refusalOfReuse(open, reuses)) ?? verdict;
         await commitCall(sql, call, opened, verdict);
         if ('reason' in verdict) return verdict;
         onCommit();
         return {};
       } catch (error) {
+        const isBehind = error instanceof RoomsBehind;
         if (error instanceof NeedsIsolation) isolation = error.isolation;
-        else if (!isConflict(error) || runs >= RUNS_MAX) throw error;
+        else if (!(isBehind || isConflict(error)) || runs >= RUNS_MAX) throw error;
         await sql.query('rollback');
+        if (isBehind) await catchUp.wait(onCommit);
       }
     }
   }

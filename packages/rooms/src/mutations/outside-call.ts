@@ -52,6 +52,16 @@ export interface Confinement {
   whyExceeded(values: readonly ShownValue[]): Promise<string | undefined>;
 }
 
+/** Lets a database find out before a commit whether a key that a page's call names has gone to a new row since the call was made. */
+export interface ReuseCheck {
+  /** The names of the tables that have a view or children in any room. */
+  readonly tables: readonly string[];
+  /** Whether a call that begins now has to be checked. */
+  isLate(): boolean;
+  /** Takes new values of the call. It goes by the rooms as they are. Rejects if the call has to wait. */
+  refusalOf(values: readonly ShownValue[]): Promise<DraftRefused | undefined>;
+}
+
 /** A call of a mutation in a database, as a room server makes it. */
 export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
   /**
@@ -70,4 +80,6 @@ export interface GuardedOutsideCall<Args> extends OutsideCall<Args> {
     | undefined;
   /** Set if a user calls, and the app has a `childOf`. */
   readonly orphans?: OrphanCheck | undefined;
+  /** Set for a page's pending call if the app has a view. It is the same object in all attempts of the call. */
+  readonly reuses?: ReuseCheck | undefined;
 }

@@ -9,11 +9,13 @@ import type { Sender } from './authorize-write.ts';
 import { checkVersion } from './gate.ts';
 import { READS_PER_RECORD, reserveSpace, type FileGrowth, type Replacement } from './metering.ts';
 import type { ChangedRow } from './mutations/validate-rows.ts';
+import type { CallArrival } from './outside-reuses.ts';
 import { refused, type SentWrite } from './validate-form.ts';
 
 export type CallSender = Sender &
   Pick<Write, 'writer' | 'sequence' | 'room' | 'author' | 'hasEnded'> &
-  Pick<Calling, 'keysProof'>;
+  Pick<Calling, 'keysProof'> &
+  CallArrival;
 
 /**
  * For a user who may read the room, unless `forbidden` is set for a call in a database. `runner` is undefined if the app
@@ -48,6 +50,7 @@ export async function authorizeCall(
       keysProof: sender.keysProof,
       forbidden,
       write,
+      sender,
       hasEnded: () => sender.hasEnded,
       admitFiles: (files) => reserveSpace(sender, room, author!, [], 0, files),
       admit(rows, result, read, files) {

@@ -1,6 +1,7 @@
 /** Puts together what a room server offers to the bridges from databases. */
 import type { MetricFamily } from '@odradek/ports/metric-types';
 import { answerAboutOrphans } from '../admission/outside-orphans.ts';
+import { answerAboutReuses } from '../admission/outside-reuses.ts';
 import { readLogIds } from '../log/log-id.ts';
 import type { Services } from '../services.ts';
 import type { BridgePort } from './api.ts';
@@ -23,6 +24,7 @@ export function bridgesOf(services: Services, host: Host): Bridges {
   const { recheck, serving } = host;
   const { logOf, restarts } = sourceLogs(services, serving);
   answerAboutOrphans(services);
+  answerAboutReuses(services);
   const readers = new Set<() => readonly MetricFamily[]>();
   return {
     metrics: () => merged([...readers].flatMap((read) => read())),

@@ -6,6 +6,7 @@ export type {
   CreatedRows,
   GuardedOutsideCall,
   OrphanCheck,
+  ReuseCheck,
   RowChange,
   ShownValue,
 } from '../../mutations/outside-call.ts';

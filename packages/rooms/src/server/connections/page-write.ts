@@ -90,10 +90,12 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   declare readonly provenance: string | undefined;
   /** Only a new write of a lost event gets the property. */
   declare readonly formerEvent: FormerEvent | undefined;
-  /** Only a write under a view that may have waited for a connection gets the property. */
+  /** Only a write under a view, or a call in a database, that may have waited for a connection gets the property. */
   declare mayHaveWaited: true | undefined;
-  /** Only a write under a view gets the property. */
+  /** Only a write under a view, or a call in a database, gets the property. */
   declare offsetAtArrival: number | undefined;
+  /** Only a call in a database gets the property. */
+  declare arrivedMs: number | undefined;
   readonly call: Call | undefined;
   readonly target: Target | undefined;
 
@@ -170,6 +172,11 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
     if (headers.length === 0) return;
     for (const { key } of headers) this.heldBytes += NAME_BYTES + 2 * key.length;
     this.call = callOf(content);
+    if (plan && this.call && services.app.mutations?.get(this.call.name)?.runOutside) {
+      // It can write to other topics, which may have views.
+      if (!plan.topicHasViews) this.#noteArrival(plan);
+      this.arrivedMs = services.clock.wallTimeMs();
+    }
     if (this.call && acceptedMs && typeof this.origin === 'string')
       [this.origin, this.keysProof] = splitOrigin(this.origin);
     this.target = targetIn(content);

@@ -10,7 +10,7 @@ import { PROOF_HEADER, RESTORED_HEADER } from '../../../records/keys.ts';
 import type { Mutation, OutsideFunction } from '../../../mutations/api.ts';
 import { argumentsOf, type Call } from '../../../mutations/call.ts';
 import { failureOf, guardedRun, runDraft, type DraftRefused } from '../../../mutations/draft.ts';
-import type { GuardedOutsideCall } from '../../../mutations/outside-call.ts';
+import type { GuardedOutsideCall, ReuseCheck } from '../../../mutations/outside-call.ts';
 import { CallFailures, isOutage } from '../../failure-policy.ts';
 import { LinkWarnings } from '../../link-warnings.ts';
 import type { FollowedPartition } from '../../log/followed-partition.ts';
@@ -36,6 +36,7 @@ import { referencesOfArguments, referencesOfRows } from '../files/files-of-call.
 import type { FileGrowth } from '../metering.ts';
 import { HAS_ORPHANS, wouldAdoptAny } from '../orphans.ts';
 import { orphanCheckOf } from '../outside-orphans.ts';
+import { reuseCheckOf, type CallArrival } from '../outside-reuses.ts';
 import {
   TOLD_KEYS_MAX,
   danglingAmong,
@@ -76,6 +77,8 @@ export interface Calling extends Pick<Write, 'writer' | 'sequence' | 'room' | 'a
   readonly forbidden?: Refused | undefined;
   /** Set if a page calls. */
   readonly write?: SentWrite;
+  /** Set if a page calls. */
+  readonly sender?: CallArrival;
   /** Whether the write has its outcome, or is cancelled. */
   hasEnded(): boolean;
   /** May refuse the changes. */
@@ -104,6 +107,7 @@ export class CallRunner {
   #hasAppended = false;
   #failures: CallFailures | undefined;
   #givenUpFor: Error | undefined;
+  #reuses: ReuseCheck | undefined;
   /** It outlasts a run, because it counts the failures of the rule `attach`. */
   #fileCaller: FileCaller | undefined;
 
@@ -368,12 +372,13 @@ export class CallRunner {
    * function, so it does not count if an earlier attempt has committed.
    */
   async #runOutside(
-    { room, user, writer, sequence, author, allowance, write }: Calling,
+    { room, user, writer, sequence, author, allowance, write, sender }: Calling,
     { args, follows }: Pick<GuardedOutsideCall<unknown>, 'args' | 'follows'>,
     refusal: Refused | undefined,
   ): ReturnType<OutsideFunction<unknown>> {
     const { app, clock, warnings, ruleCalls, refusalGuard } = this.#services;
     const { topic, runOutside, name } = this.mutation;
+    if (write && sender) this.#reuses ??= reuseCheckOf(this.#services, sender, write);
     try {
       const call: GuardedOutsideCall<unknown> = {
         ...{ user, room, topic: topic.name, writer: writer.id, sequence, follows, args, clock },
@@ -396,6 +401,7 @@ export class CallRunner {
             )),
         orphans:
           author === null ? undefined : orphanCheckOf(this.#services, allowance !== undefined),
+        reuses: refusal ? undefined : this.#reuses,
       };
       const answer = await runOutside!(call);
       return 'reason' in answer ? this.#refusal(room, answer) : answer;

@@ -1,0 +1,135 @@
+/**
+ * Answers a database that is about to commit a page's call: has the key of a row that it writes, or of an ancestor, gone to a
+ * new row since the call was made (replaced-rows.ts)? The transaction can write to any room and topic.
+ */
+import { withVersion } from '@odradek/client/versions';
+import { utf8Encode } from '@odradek/protocol/utf8';
+import type { App } from '../../app/rules.ts';
+import type { ReuseCheck, ShownValue } from '../../mutations/outside-call.ts';
+import { problemOfRoom } from '../../records/keys.ts';
+import type { LogRecord } from '../log/log-record.ts';
+import type { Refused } from '../log/writes/write.ts';
+import { atRoom, type Call } from '../peers/calls/api.ts';
+import type { Services } from '../services.ts';
+import { isGuardedRow, touchedBy, type WrittenRow } from './basis.ts';
+import { whyRowReplaced, type Sender } from './replaced-rows.ts';
+import { seenBy, shownBy } from './seen-basis.ts';
+import { validateChange } from './validate-change.ts';
+import type { SentWrite } from './validate-form.ts';
+
+/** The call of a connected tab is not checked if it begins so soon after its arrival. That spares it the statements. */
+const PROMPT_MS = 1000;
+
+export interface CallArrival extends Sender {
+  /** By the wall clock, as the times of records are. */
+  readonly arrivedMs: number | undefined;
+}
+
+/** The guarded values for one room and topic. */
+interface LaneValues {
+  readonly room: string;
+  readonly topic: string;
+  readonly values: ShownValue[];
+}
+
+/** A call names no offsets of another room or topic, so the time decides there. */
+interface OtherLane extends LaneValues {
+  readonly author: string;
+  readonly madeMs: number;
+}
+
+const questions = /*@__PURE__*/ new WeakMap<Services, Call<OtherLane, Refused | undefined>>();
+const guardedTables = /*@__PURE__*/ new WeakMap<App, readonly string[]>();
+
+/** Must be called before the server is ready, so that its peers can ask it. */
+export function answerAboutReuses(services: Services): void {
+  const answer = ({ author, madeMs, ...lane }: OtherLane): Promise<Refused | undefined> =>
+    whyReplacedIn(
+      services,
+      lane,
+      { author, mayHaveWaited: true, offsetAtArrival: undefined },
+      {
+        ...{ room: lane.room, topic: lane.topic, sequence: 0, key: null, value: null, headers: [] },
+        ...{ call: undefined, target: undefined, acceptedMs: madeMs },
+      },
+    );
+  questions.set(services, atRoom(services, 'reused keys of a call', answer));
+}
+
+function guardedTablesOf(app: App): readonly string[] {
+  if (!guardedTables.has(app)) {
+    const viewed = Object.values(app.viewed ?? {}).flat();
+    const parents = (app.links ?? []).map(({ parent }) => parent);
+    guardedTables.set(app, [...new Set([...viewed, ...parents])]);
+  }
+  return guardedTables.get(app)!;
+}
+
+/** Undefined if the app has no view. A lost call needs none either, because it may show nothing under a view (undone-calls.ts). */
+export function reuseCheckOf(
+  services: Services,
+  sender: CallArrival,
+  write: SentWrite,
+): ReuseCheck | undefined {
+  const tables = guardedTablesOf(services.app);
+  if (tables.length === 0 || write.acceptedMs !== undefined) return undefined;
+  const { author, mayHaveWaited, arrivedMs = 0 } = sender;
+  return {
+    tables,
+    isLate: () => mayHaveWaited ?? Math.abs(services.clock.wallTimeMs() - arrivedMs) > PROMPT_MS,
+    async refusalOf(values) {
+      const madeMs = (mayHaveWaited && shownBy(write).boundMs) ?? arrivedMs;
+      for (const lane of guardedLanesOf(services, values)) {
+        const refusal =
+          lane.room === write.room && lane.topic === write.topic
+            ? await whyReplacedIn(services, lane, sender, write)
+            : await questions.get(services)!({ ...lane, author, madeMs });
+        if (refusal !== undefined) return refusal;
+      }
+      return undefined;
+    },
+  };
+}
+
+function guardedLanesOf(services: Services, values: readonly ShownValue[]): Iterable<LaneValues> {
+  const lanes = new Map<string, LaneValues>();
+  for (const it of values) {
+    const { room, topic, key } = it;
+    if (key === null || services.app.topics.get(topic)?.keep !== 'latest') continue;
+    if (problemOfRoom(room) !== undefined) continue;
+    if (!isGuardedRow({ services, room, topic }, key)) continue;
+    const name = `${topic}|${room}`;
+    if (!lanes.has(name)) lanes.set(name, { room, topic, values: [] });
+    lanes.get(name)!.values.push(it);
+  }
+  return lanes.values();
+}
+
+async function whyReplacedIn(
+  services: Services,
+  { room, topic, values }: LaneValues,
+  sender: Sender,
+  write: SentWrite,
+): Promise<Refused | undefined> {
+  const { partition } = services.logs.of(topic, room);
+  const written: WrittenRow[] = [];
+  const changed: LogRecord[] = [];
+  await partition.sync();
+  for (const { key, value, version, isOfTable } of values) {
+    // The room gets the value in this form, in which a long number has become a string.
+    const change = await validateChange(services, room, topic, {
+      ...{ position: 0, transaction: '', author: null, hasMore: false },
+      ...{ key, value: utf8Encode(value), version, isOfTable },
+    });
+    if (typeof change !== 'string')
+      written.push({ key: key!, value: change.value, headers: withVersion([], change.version) });
+    // Nothing tells whether a statement has taken a part of its value from the row.
+    const row = await partition.row(room, key!);
+    if (row !== undefined) changed.push(row);
+  }
+  const touched = await touchedBy({ services, room, topic }, partition, written, changed);
+  const seen = write.acceptedMs === undefined ? seenBy(write) : undefined;
+  // undone-calls.ts has refused a call whose origin is unreadable.
+  const shown = seen === 'unreadable' ? undefined : seen;
+  return whyRowReplaced(sender, partition, write, shown, touched, changed);
+}
