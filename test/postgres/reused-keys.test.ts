@@ -56,8 +56,8 @@ async function start() {
   await db.syncTable('comments', { topic: comments, room: "'team/1'" });
   await db.syncTable('replies', { topic: replies, room: "'team/1'" });
   await db.syncTable('diary', { topic: diary, room: "'team/1'" });
-  /** The statements with which a mutation's function has run. */
-  const runs: string[] = [];
+  /** By its statements, the transaction of each call's first run. */
+  const firstRuns = new Map<string, unknown>();
   const app = defineApp({
     topics: { tasks, comments, replies, diary },
     authenticate: (_, { token }) => ({ id: token! }),
@@ -67,7 +67,8 @@ async function start() {
         mutations: [run, runInDiary].map((shared) =>
           db.mutation(shared, async (tx, text) => {
             await tx.query(text);
-            runs.push(text);
+            const { rows } = await tx.query('select pg_current_xact_id()::text as id');
+            if (!firstRuns.has(text)) firstRuns.set(text, rows[0].id);
           }),
         ),
         view: {
@@ -125,7 +126,11 @@ async function start() {
   }
 
   return {
-    ...{ pool, broker, ann, runs, refused, connect, commit },
+    ...{ pool, db, ann, refused, connect, commit },
+    async hasRun(text: string): Promise<boolean> {
+      const hasEnded = "select where pg_xact_status($1::xid8) <> 'in progress'";
+      return (await pool.query(hasEnded, [firstRuns.get(text)])).rowCount === 1;
+    },
     asBob: (text: string): Promise<unknown> =>
       broker.room('team/1').mutate(run, text, { user: { id: 'bob' } }),
     stopBridge: (): Promise<void> => bridge.stop(),
@@ -145,6 +150,8 @@ async function start() {
     },
   };
 }
+
+type Stage = Awaited<ReturnType<typeof start>>;
 
 describe('a pending call', () => {
   it.each([
@@ -212,21 +219,79 @@ describe('a pending call', () => {
     await stage.pool.query(create('bob'));
     await stage.pool.query(collect);
     stage.connect();
-    await until(() => stage.runs.includes(COMMENT));
+    await until(() => stage.hasRun(COMMENT));
     stage.startBridge();
     expect(await call.settled()).toMatchObject(REFUSED);
   });
 
-  it('waits for a change of its parent that is still in Postgres, and is then stored', async () => {
+  it.each([
+    ['read committed', ''],
+    ['serializable', 'set local role member;'],
+  ])('waits for a change of its parent under %s, and is then stored', async (level, role) => {
     const stage = await start();
-    const call = await stage.ann.mutate(run, COMMENT);
+    if (role) await stage.pool.query('create role member; grant all on comments to member');
+    const text = `set transaction isolation level ${level}; ${role} ${COMMENT}`;
+    const call = await stage.ann.mutate(run, text);
     await stage.stopBridge();
     await stage.pool.query("update tasks set owner = 'bob' where id = 7");
     stage.connect();
-    await until(() => stage.runs.includes(COMMENT));
+    await until(() => stage.hasRun(text));
     stage.startBridge();
     expect(await call.settled()).toMatchObject(SENT);
     expect(await stage.bobSeesSecret()).toBe(true);
+  });
+
+  it("is refused if another user's call has reused the key before a bridge has seen the deletion", async () => {
+    const stage = await start();
+    const call = await stage.ann.mutate(run, COMMENT);
+    await stage.stopBridge();
+    await stage.pool.query(DELETE);
+    const reuse = stage.asBob(create('bob'));
+    await until(() => stage.hasRun(create('bob')));
+    stage.startBridge();
+    await reuse;
+    expect(await stage.outcomeOf(call)).toMatchObject(REFUSED);
+  });
+
+  it('is stored if one transaction has deleted its parent and inserted it again', async () => {
+    const { ann, asBob, outcomeOf } = await start();
+    const call = await ann.mutate(run, COMMENT);
+    await asBob(`${DELETE}; ${create('ann')}`);
+    expect(await outcomeOf(call)).toMatchObject(SENT);
+  });
+
+  /** Breaks the `value` of the table, and resolves with a function that mends it. */
+  async function pause({ pool, db }: Stage, name: 'tasks' | 'comments', value: string) {
+    const room = name === 'tasks' ? "'team/' || team" : "'team/1'";
+    await pool.query(`alter table ${name} add extra text`);
+    await db.syncTable(name, { topic: { tasks, comments }[name], room, value });
+    await pool.query(`alter table ${name} rename extra to renamed`);
+    const paused = 'select from odradek.audiences where problem is not null';
+    await until(async () => (await pool.query(paused)).rowCount === 1);
+    return () => pool.query(`alter table ${name} rename renamed to extra`);
+  }
+
+  it('is refused by the key alone while the value of its row does not compile', async () => {
+    const stage = await start();
+    const call = await stage.ann.mutate(run, RENAME);
+    await stage.commit(DELETE, create('bob'));
+    await pause(stage, 'tasks', "jsonb_build_object('owner', owner, 'title', title, 'x', extra)");
+    stage.connect();
+    await until(() => stage.hasRun(RENAME));
+    const { rows } = await stage.pool.query('select title from tasks where id = 7');
+    expect(rows).toEqual([{ title: null }]);
+    expect(await call.settled()).toMatchObject(REFUSED);
+  });
+
+  it('waits while the value of its child does not compile, and is then refused', async () => {
+    const stage = await start();
+    const call = await stage.ann.mutate(run, COMMENT);
+    await stage.commit(DELETE, create('bob'));
+    const mend = await pause(stage, 'comments', "jsonb_build_object('task', task, 'x', extra)");
+    stage.connect();
+    await until(() => stage.hasRun(COMMENT));
+    await mend();
+    expect(await call.settled()).toMatchObject(REFUSED);
   });
 
   it("is stored behind its user's own deletion and new row", async () => {

@@ -42,6 +42,9 @@ export const topicsOf = (tables: readonly string[]): string[] => [
   ...new Set(tables.map((it) => splitName(it)[0])),
 ];
 
+export const tablesIn = (tables: readonly string[], topics: readonly string[]): string[] =>
+  tables.filter((it) => topics.includes(splitName(it)[0]));
+
 export const audiencesOf = (tables: readonly string[]): string =>
   `select * from odradek.audiences where ${isIn('topic', 'name', tables)}`;
 
@@ -100,6 +103,30 @@ export const rowsOf = (
      where audience.id = $1 and value is not null`,
     [audience, ids ?? [], hasValues],
   );
+
+/** Where the last round has left the rows. */
+export const shownPlacesOf = (sql: Queryable, { audience, ids }: Noted): Promise<PlacedChange[]> =>
+  select(
+    sql,
+    `select room, topic, key, null as value, version from odradek.shown join odradek.audiences on audiences.id = audience
+     where audience = $1 and shown.id = any($2::text[]) and key is not null`,
+    [audience, ids ?? []],
+  );
+
+/** Whether the last round has left a row in one of these places. A paused audience has no rounds, so it does not count. */
+export async function isAnyShown(
+  sql: Queryable,
+  places: readonly PlacedChange[],
+): Promise<boolean> {
+  const found = await select(
+    sql,
+    `select from unnest($1::text[], $2::text[], $3::text[]) as asked (topic, room, key), lateral (
+       select audience from odradek.shown where place = odradek.place(asked.topic, asked.room, asked.key) offset 0
+     ) as it join odradek.audiences on audiences.id = it.audience where problem is null limit 1`,
+    [places.map((it) => it.topic), places.map((it) => it.room), places.map((it) => it.key)],
+  );
+  return found.length > 0;
+}
 
 /** What this transaction has published to the tables. */
 export const publishedBy = (sql: Queryable, tables: readonly string[]): Promise<PlacedChange[]> =>
@@ -169,14 +196,7 @@ export async function waitingFor(
   for (const noted of all) {
     const ids = noted.ids ?? (await allIdsOf(sql, noted));
     checkWaiting(ids.length);
-    left.push(
-      await select(
-        sql,
-        `select room, topic, key, null as value, version from odradek.shown join odradek.audiences on audiences.id = audience
-         where audience = $1 and shown.id = any($2::text[]) and key is not null`,
-        [noted.audience, ids],
-      ),
-    );
+    left.push(await shownPlacesOf(sql, { ...noted, ids }));
     present.push(await rowsOf(sql, { ...noted, ids }, true));
   }
   return [changes, ...left, ...present].flat();

@@ -14,10 +14,12 @@ import {
   PAUSE,
   audiencesOf,
   blindSpotOf,
+  isAnyShown,
   namingAuthor,
   notedIn,
   publishedBy,
   rowsOf,
+  tablesIn,
   waitingFor,
 } from './changed-rows.ts';
 import type { Noted, PlacedChange } from './changed-rows.ts';
@@ -87,14 +89,18 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
     );
   }
   // Neither a note nor a room can tell a new row from a changed one. But another connection still sees what is committed.
-  const questions = await inTransaction(pool, async (committed) => {
+  const { questions, isDeletionUnseen } = await inTransaction(pool, async (committed) => {
     await committed.query(`set transaction isolation level repeatable read; set local jit = off;
       set local lock_timeout = ${Math.ceil(lockTimeoutMs)}; set local statement_timeout = ${Math.ceil(call.timeoutMs)}`);
     const existing = new Set<string>();
     for (const it of audiences)
       for (const place of await committedPlacesOf(committed, it)) existing.add(placeOf(place));
     const created = parents.filter((it) => !existing.has(placeOf(it)));
-    return created.length > 0 ? questionsAbout(created, open, committed, check) : [];
+    if (created.length === 0) return { questions: [], isDeletionUnseen: false };
+    return {
+      questions: await questionsAbout(created, open, committed, check),
+      isDeletionUnseen: await isAnyShown(committed, created),
+    };
   });
   for (const question of questions) {
     const refusal = await check.refusalOf(question);
@@ -103,6 +109,11 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
     const inexact = audiences.find(({ isExact }) => !isExact);
     if (inexact) throw awaitingAudience(inexact.noted.pause!);
     return refusal;
+  }
+  // One round would merge the deletion and the new row into a change, and a pending child could not tell the two rows apart.
+  if (isDeletionUnseen) {
+    const topics = new Set(parents.map(({ topic }) => topic));
+    await open.catchUp.require(tablesIn(check.parents, [...topics]));
   }
   return undefined;
 }

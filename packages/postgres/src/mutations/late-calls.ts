@@ -2,7 +2,7 @@
  * Finds what a call that may have waited would show, so that the room server can refuse it if a key that it names has gone to
  * a new row meanwhile (admission/outside-reuses.ts of the rooms).
  */
-import { splitName, type ReuseCheck, type ShownValue } from '@odradek/rooms/bridges';
+import type { ReuseCheck, ShownValue, WrittenValue } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
@@ -14,11 +14,13 @@ import {
   audiencesOf,
   isIn,
   notedIn,
+  shownPlacesOf,
   someIdsOf,
+  tablesIn,
   type Noted,
 } from './changed-rows.ts';
 import type { OpenCall } from './created-parents.ts';
-import { awaitingAudience, unnotedTableOf } from './paused-parents.ts';
+import { awaitingAudience, isUncompilable, parentsOf, unnotedTableOf } from './paused-parents.ts';
 import { isSqlError, refusalOf } from './sql-errors.ts';
 
 const ROWS_AT_ONCE = 500;
@@ -44,30 +46,38 @@ export async function refusalOfReuse(
   open: OpenCall,
   check: ReuseCheck,
 ): Promise<Refused | undefined> {
+  let traces: Traces | undefined;
   try {
-    return await decide(open, check);
+    traces = await tracesOf(open, check.tables);
+    return await decide(open, check, traces);
   } catch (error) {
+    if (traces?.pause && isUncompilable(error)) throw awaitingAudience(traces.pause, error);
     if (isSqlError(error)) return refusalOf(open.name, error);
     throw error;
   }
 }
 
-async function decide(open: OpenCall, check: ReuseCheck): Promise<Refused | undefined> {
-  const { sql, catchUp } = open;
-  const { topics, pause, unnoted, areFull } = await tracesOf(open, check.tables);
-  if (pause !== null) throw awaitingAudience(pause);
+async function decide(
+  { sql, catchUp }: OpenCall,
+  check: ReuseCheck,
+  { topics, unnoted, areFull }: Traces,
+): Promise<Refused | undefined> {
   if (unnoted !== null) throw awaitingAudience(`${unnoted}: its trigger is disabled or missing`);
   if (areFull) throw new Error('the triggers note no changes until a bridge has caught up');
-  const tables = check.tables.filter((it) => topics.includes(splitName(it)[0]));
+  const tables = tablesIn(check.tables, topics);
   if (tables.length === 0) return undefined;
   // Only the rooms remember a reuse, so it has to have reached them.
   await catchUp.require(tables);
 
   for (const noted of await notedIn(sql, OWN_NOTES, tables)) {
+    if (noted.ids === null && noted.pause !== null) throw awaitingAudience(noted.pause);
     const ids = noted.ids ?? (await someIdsOf(sql, noted, UNTRACED_ROWS_MAX + 1));
     if (noted.ids === null && ids.length > UNTRACED_ROWS_MAX) return UNTRACED;
     for (let at = 0; at < ids.length; at += ROWS_AT_ONCE) {
-      const values = await changedValues(sql, noted, ids.slice(at, at + ROWS_AT_ONCE));
+      const values = await valuesOf(sql, check, {
+        ...noted,
+        ids: ids.slice(at, at + ROWS_AT_ONCE),
+      });
       const refusal = await check.refusalOf(values);
       if (refusal !== undefined) return refusal;
     }
@@ -95,12 +105,17 @@ async function tracesOf({ sql, opened }: OpenCall, tables: readonly string[]): P
   return (results as { rows: Traces[] }[]).at(-1)!.rows[0]!;
 }
 
+/** If the `value` of a paused audience does not compile, the places are enough for rows that have no parents. */
+async function valuesOf(sql: Queryable, check: ReuseCheck, noted: Noted): Promise<WrittenValue[]> {
+  const paused = noted.pause === null ? undefined : await parentsOf(sql, noted);
+  if (paused === undefined || paused.isExact) return changedValues(sql, noted);
+  const places = [...paused.places, ...(await shownPlacesOf(sql, noted))];
+  if (places.some((it) => check.hasParent(it))) throw awaitingAudience(noted.pause!);
+  return places.map((it) => ({ ...it, isOfTable: true }));
+}
+
 /** A row that the call has given another room or key also comes with its former place, since that is what the call has named. */
-const changedValues = (
-  sql: Queryable,
-  { audience }: Noted,
-  ids: readonly string[],
-): Promise<ShownValue[]> =>
+const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<ShownValue[]> =>
   select(
     sql,
     `with present as materialized (

@@ -52,14 +52,18 @@ export interface Confinement {
   whyExceeded(values: readonly ShownValue[]): Promise<string | undefined>;
 }
 
+/** The value is null if the database cannot evaluate it. That is only allowed for a row that has no parent. */
+export type WrittenValue = Omit<ShownValue, 'value'> & { readonly value: string | null };
+
 /** Lets a database find out before a commit whether a key that a page's call names has gone to a new row since the call was made. */
 export interface ReuseCheck {
   /** The names of the tables that have a view or children in any room. */
   readonly tables: readonly string[];
   /** Whether a call that begins now has to be checked. */
   isLate(): boolean;
+  hasParent(row: Pick<WrittenValue, 'room' | 'topic' | 'key'>): boolean;
   /** Takes new values of the call. It goes by the rooms as they are. Rejects if the call has to wait. */
-  refusalOf(values: readonly ShownValue[]): Promise<DraftRefused | undefined>;
+  refusalOf(values: readonly WrittenValue[]): Promise<DraftRefused | undefined>;
 }
 
 /** A call of a mutation in a database, as a room server makes it. */

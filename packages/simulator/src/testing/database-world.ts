@@ -25,8 +25,16 @@ const appWithView = (mutation: Mutation, read: () => boolean) =>
 export async function start(hasView = false, client?: ClientPage['client']) {
   /** What a repeated call is told, by its sequence. */
   const relayed = new Map<number, { result: undefined; hasPublished: boolean }>();
-  const database = { calls: new Set<number>(), source: 'db', isDown: false, questions: 0 };
+  const database = {
+    calls: new Set<number>(),
+    source: 'db',
+    isDown: false,
+    isLocked: false,
+    questions: 0,
+  };
   const confined: number[] = [];
+  /** For each attempt, whether the database would have to look for reused keys. Undefined if the call has no such check. */
+  const lateness: (boolean | undefined)[] = [];
   let call: OutsideCall<unknown> | undefined;
   let position = 0;
   let incarnation = '';
@@ -35,6 +43,8 @@ export async function start(hasView = false, client?: ClientPage['client']) {
     ...add,
     async runOutside(it) {
       if (relayed.has(it.sequence)) return { relayed: relayed.get(it.sequence)! };
+      lateness.push((it as GuardedOutsideCall<unknown>).reuses?.isLate());
+      if (database.isLocked) throw new Error('a row is locked');
       const terms = await (it as GuardedOutsideCall<unknown>).whyUndone?.(incarnation);
       if (terms && 'reason' in terms) return terms;
       const verdict = await (it as GuardedOutsideCall<unknown>).guarded?.(async () => ({}));
@@ -75,7 +85,19 @@ export async function start(hasView = false, client?: ClientPage['client']) {
   front.onRefused((write) => refused.push(write));
   await page.lead();
   return {
-    ...{ world, database, page, front, room, refused, restart, outside, relayed, confined },
+    ...{
+      world,
+      database,
+      page,
+      front,
+      room,
+      refused,
+      restart,
+      outside,
+      relayed,
+      confined,
+      lateness,
+    },
     /** As a restart that no bridge has seen yet. */
     restartUnseen: (): void => void (incarnation = String(++position)),
     lose: () => restart({ topics: ['cards'], fromMs: 0 }),

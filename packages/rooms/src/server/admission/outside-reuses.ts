@@ -4,8 +4,10 @@
  */
 import { withVersion } from '@odradek/client/versions';
 import { utf8Encode } from '@odradek/protocol/utf8';
+import { ancestryOf } from '../../app/ancestry.ts';
 import type { App } from '../../app/rules.ts';
-import type { ReuseCheck, ShownValue } from '../../mutations/outside-call.ts';
+import { tableOfRecord } from '../../app/tables.ts';
+import type { ReuseCheck, WrittenValue } from '../../mutations/outside-call.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { Refused } from '../log/writes/write.ts';
@@ -29,7 +31,7 @@ export interface CallArrival extends Sender {
 interface LaneValues {
   readonly room: string;
   readonly topic: string;
-  readonly values: ShownValue[];
+  readonly values: WrittenValue[];
 }
 
 /** A call names no offsets of another room or topic, so the time decides there. */
@@ -77,6 +79,11 @@ export function reuseCheckOf(
   return {
     tables,
     isLate: () => mayHaveWaited ?? Math.abs(services.clock.wallTimeMs() - arrivedMs) > PROMPT_MS,
+    hasParent({ room, topic, key }) {
+      const { app } = services;
+      const table = problemOfRoom(room) === undefined && tableOfRecord(app, topic, key);
+      return table ? ancestryOf(app, app.rulesOf(room)?.view, table.name) !== undefined : false;
+    },
     async refusalOf(values) {
       const madeMs = (mayHaveWaited && shownBy(write).boundMs) ?? arrivedMs;
       for (const lane of guardedLanesOf(services, values)) {
@@ -91,7 +98,7 @@ export function reuseCheckOf(
   };
 }
 
-function guardedLanesOf(services: Services, values: readonly ShownValue[]): Iterable<LaneValues> {
+function guardedLanesOf(services: Services, values: readonly WrittenValue[]): Iterable<LaneValues> {
   const lanes = new Map<string, LaneValues>();
   for (const it of values) {
     const { room, topic, key } = it;
@@ -116,6 +123,10 @@ async function whyReplacedIn(
   const changed: LogRecord[] = [];
   await partition.sync();
   for (const { key, value, version, isOfTable } of values) {
+    // Nothing tells whether a statement has taken a part of its value from the row.
+    const row = await partition.row(room, key!);
+    if (row !== undefined) changed.push(row);
+    if (value === null) continue;
     // The room gets the value in this form, in which a long number has become a string.
     const change = await validateChange(services, room, topic, {
       ...{ position: 0, transaction: '', author: null, hasMore: false },
@@ -123,9 +134,6 @@ async function whyReplacedIn(
     });
     if (typeof change !== 'string')
       written.push({ key: key!, value: change.value, headers: withVersion([], change.version) });
-    // Nothing tells whether a statement has taken a part of its value from the row.
-    const row = await partition.row(room, key!);
-    if (row !== undefined) changed.push(row);
   }
   const touched = await touchedBy({ services, room, topic }, partition, written, changed);
   const seen = write.acceptedMs === undefined ? seenBy(write) : undefined;

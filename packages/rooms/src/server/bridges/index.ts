@@ -9,6 +9,7 @@ export type {
   ReuseCheck,
   RowChange,
   ShownValue,
+  WrittenValue,
 } from '../../mutations/outside-call.ts';
 export type {
   DatabaseCopies,
