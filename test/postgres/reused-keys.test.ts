@@ -98,6 +98,7 @@ async function start() {
       credentials: async () => (isOnline ? 'ann' : offline()),
       url: `${broker.url!.replace('http', 'ws')}/bus`,
       storage: fileStorage(folder.path),
+      onError() {},
     });
     const lists = [rooms.room('team/1').rows(tasks), rooms.room('team/1').rows(diary)] as const;
     for (const list of lists) list.subscribe(() => {});

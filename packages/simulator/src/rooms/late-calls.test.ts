@@ -8,13 +8,15 @@ const SETTLED_MS = 15_000;
 
 it('checks a call that was made offline, and spares the next one', async () => {
   const { world, page, room, commit, lateness } = await start(true);
+  await commit('first');
   page.setOffline(true);
+  await world.wait(SETTLED_MS);
   await world.result(room.mutate(add, 'a'));
   await world.wait(SETTLED_MS);
   await commit('a', undefined, () => page.setOffline(false));
   await world.wait(SETTLED_MS);
   await commit('b');
-  expect([lateness[0], lateness.at(-1)]).toEqual([true, false]);
+  expect(lateness.slice(1)).toEqual([true, false]);
 });
 
 it('checks the call of a connected tab once it has waited in the server', async () => {
