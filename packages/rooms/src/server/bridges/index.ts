@@ -6,8 +6,10 @@ export type {
   CreatedRows,
   GuardedOutsideCall,
   OrphanCheck,
+  ReuseCheck,
   RowChange,
   ShownValue,
+  WrittenValue,
 } from '../../mutations/outside-call.ts';
 export type {
   DatabaseCopies,
