@@ -82,7 +82,8 @@ export function* decodeRecord(
     const shape = named ?? (field === undefined ? 'string' : FIELD_TYPES[field]);
     let typed: Value | undefined;
     if (bytes === null || isPlain(shape)) typed = plainValue(bytes, shape as string);
-    else typed = isOutline ? LEFT_OUT : yield* structuredValue(bytes, shape, items, pace);
+    else if (isOutline && mayHaveShape(bytes, shape)) typed = LEFT_OUT;
+    else typed = yield* structuredValue(bytes, shape, items, pace);
     const item = typed === undefined ? (textOf(bytes!) ?? bytes) : typed;
     if (field !== undefined && typed !== undefined) fields.set(field, typed);
     else if (name.startsWith(ANNOTATION)) annotations.set(name.slice(ANNOTATION.length), item);
@@ -103,6 +104,10 @@ export function* decodeRecord(
   };
   return { message, sizeBytes: sizeBytes + items.memoryBytes };
 }
+
+/** A Kafka program may have replaced a list or a map with text, and kept the types. */
+const mayHaveShape = ([first = 0]: Uint8Array, shape: Shape): boolean =>
+  typeof shape === 'string' || '[{'.includes(String.fromCharCode(first));
 
 function fieldOf(header: string): Field | undefined {
   const name = header.slice(PREFIX.length);

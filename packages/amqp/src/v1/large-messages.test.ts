@@ -99,6 +99,13 @@ describe('the steps of a conversion', () => {
     const { properties } = outlineOf(recordOf(asProperty(LARGE_VALUES['a list']!)));
     expect([itemsIn(properties.get('large')), properties.get('small')]).toEqual([[], 'tea']);
   });
+
+  it('give a selector the text with which a Kafka program has replaced such a property', () => {
+    const record = recordOf(asProperty(LARGE_VALUES['a list']!));
+    const value = new TextEncoder().encode('urgent');
+    const headers = record.headers.map((it) => (it.key === 'large' ? { ...it, value } : it));
+    expect(outlineOf({ ...record, headers }).properties.get('large')).toBe('urgent');
+  });
 });
 
 function setUp() {
