@@ -9,6 +9,7 @@ import { campaign } from '../../../support/campaign.ts';
 import type { EarlierClient } from '../releases/device.ts';
 import { DELETION_ENTRIES } from './deletions.ts';
 import { RETRY_ENTRIES } from './retries.ts';
+import { REUSE_ENTRIES } from './reuses.ts';
 import type * as run from './run.ts';
 
 const { seeds, rounds, report } = campaign('restore-model', 1);
@@ -52,6 +53,17 @@ describe('writes keep their promises across restores', () => {
   it.each([...next, ...failed])('if users resend and cancel too late, with seed %i', (seed) =>
     model.runSeed({ seed, earlier, counts, hasRetries: true }),
   );
+
+  it.each([...next, ...failed])('if a user reuses keys, with seed %i', (seed) =>
+    model.runSeed({ seed, earlier, counts, hasReuses: true }),
+  );
+
+  it('until each kind of page has written on a row whose key was reused', async () => {
+    const missing = (): string[] => REUSE_ENTRIES.filter((name) => !counts[name]);
+    for (let seed = 1; seed <= SEEDS_MAX && missing().length > 0; seed++)
+      await model.runSeed({ seed, earlier, counts, hasReuses: true });
+    expect(missing()).toEqual([]);
+  });
 
   it('until a restore has brought back a deleted note that is hidden', async () => {
     const missing = (): string[] => DELETION_ENTRIES.filter((name) => !counts[name]);

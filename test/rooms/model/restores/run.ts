@@ -1,7 +1,8 @@
 /**
  * Users write, go offline and return, while backups are made and restored. The model is four promises:
  *
- * - The outsider never sees what a user has written on a task that the user's page showed as private.
+ * - The outsider never sees what a user has written on a task that the user's page showed as private, also if a public
+ *   task has taken its key since (reuses.ts).
  * - Nothing is refused unless a restore has come since the page last had the present rows, or its user has cancelled an earlier
  *   write that hides the same task, or the write rests on one that is refused or cancelled too late (retries.ts).
  * - In the end each write is stored, refused or cancelled, and no cancelled one is stored.
@@ -23,6 +24,7 @@ import { KEYS, OUTSIDER, ROOM, annotate, app, label, notes, tasks } from './app.
 import { Deletions } from './deletions.ts';
 import type { Made, Writing } from './made.ts';
 import { Retries, type RetryStage } from './retries.ts';
+import { Reuses } from './reuses.ts';
 import { User, type Reading } from './user.ts';
 
 const STEPS = 40;
@@ -59,7 +61,7 @@ const WEIGHTS = {
   wait: 1,
 };
 
-/** All that `counts` can have, unless the run `hasRetries` or `hasDeletions`. */
+/** All that `counts` can have, unless the run `hasRetries`, `hasDeletions` or `hasReuses`. */
 export const ENTRIES: readonly string[] = [
   ...Object.keys(WEIGHTS),
   'compaction',
@@ -82,6 +84,8 @@ export interface RunOptions {
   readonly hasRetries?: boolean;
   /** Users also delete notes, whose tasks are hidden from them at times. It excludes `hasRetries`. */
   readonly hasDeletions?: boolean;
+  /** A further user replaces private tasks with public ones. It excludes `hasRetries` and `hasDeletions`. */
+  readonly hasReuses?: boolean;
   /** Gets how often each operation has run, and what has become of the secrets. */
   readonly counts?: Record<string, number>;
 }
@@ -265,10 +269,12 @@ export async function runSeed(options: RunOptions): Promise<void> {
     addNote: (key, of) => world.result(onServer().publish(notes, { key, value: { of } })),
     updateTask: (key, fields) => world.result(onServer().update(tasks, key, fields)),
   });
+  const reuses = options.hasReuses ? new Reuses({ ...stage, users }) : undefined;
 
   try {
-    if (options.hasDeletions) {
-      await deletions.prepare();
+    if (options.hasDeletions) await deletions.prepare();
+    await reuses?.prepare();
+    if (options.hasDeletions || reuses) {
       await perform('backup', 0);
       await world.wait(RETURN_MS);
     }
@@ -279,12 +285,13 @@ export async function runSeed(options: RunOptions): Promise<void> {
       if (hasCancels && cancels.happens(0.2)) cancelOne();
       if (options.hasRetries) await retries.step(step);
       if (options.hasDeletions) await deletions.step(step);
+      await reuses?.step(step);
       await world.wait(STEP_MS);
       await check();
       noteReturns();
     }
     lines.push('all return');
-    for (const user of random.shuffled(users)) {
+    for (const user of random.shuffled(reuses ? [...users, reuses.reuser] : users)) {
       setOnline(user, true);
       await world.wait(STEP_MS);
       await check();
