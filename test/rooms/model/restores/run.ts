@@ -191,7 +191,12 @@ export async function runSeed(options: RunOptions): Promise<void> {
     }
     await configure({ 'min.compaction.lag.ms': String(WEEK_MS) });
     cluster.close();
-    await whileStopped(world, async () => world.servers[0]!.store.lose());
+    // A new store refuses the late writes of changed rows anyway, which would hide a restore that goes unnoticed.
+    const keepsStore = seed % 2 === 1;
+    if (keepsStore) await world.result(world.servers[0]!.server!.close());
+    await whileStopped(world, async () => {
+      if (!keepsStore) world.servers[0]!.store.lose();
+    });
     count('compaction');
   }
 
