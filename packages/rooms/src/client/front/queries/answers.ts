@@ -261,11 +261,7 @@ export class Answers {
         offset > (takenBack.get(key) ?? -Infinity) &&
         (offset < 0 ? !isEmptied : offset > this.#emptiedAt && !(hasView && isOnline)),
       isAwaited: (row) => this.#open.isRowAwaited(row),
-      // The view may have revealed the row since an answer that lacks it, whatever their offsets (ties.ts).
-      onDropped: (row) => {
-        for (const it of hasView && isOnline ? late : [])
-          if (lacks(this.#topic, datedOf(it), row)) it.known = { ...it.known, lacksRow: true };
-      },
+      onDropped: (row) => this.#doubtWithout(row, hasView && isOnline ? late : []),
     };
     for (const key of this.#merged.keysToDrop(sources)) changed.add(key);
     if (!this.#merged.isEmpty)
@@ -332,6 +328,12 @@ export class Answers {
       if (!answer.wasLive && (floors.ties.hasMoreThan(stored) || given.some(lacksRowOf)))
         answer.known = { ...answer.known, lacksRow: true };
     }
+  }
+
+  /** The view may have revealed the row since an answer that lacks it, whatever their offsets (ties.ts). */
+  #doubtWithout(row: CopiedRecord, answers: readonly Answer[]): void {
+    for (const it of answers)
+      if (lacks(this.#topic, datedOf(it), row)) it.known = { ...it.known, lacksRow: true };
   }
 
   /** Sources from before a restore or a deletion end sooner or later. From then on, rows with earlier offsets may be kept again. */
