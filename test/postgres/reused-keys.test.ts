@@ -37,8 +37,8 @@ let count = 0;
 beforeAll(async () => void (server = await startPostgres(await freePort())));
 afterAll(() => server[Symbol.asyncDispose]());
 
-/** Only its owner sees a task. Ann's device has shown her task 7, and is offline. */
-async function start() {
+/** Only its owner sees a task. Ann's device is offline, and has shown her task 7 unless `showsRows` is false. */
+async function start({ showsRows = true } = {}) {
   const name = `test${++count}`;
   const admin = poolOf(server.urlOf());
   await admin.query(`create database ${name}`);
@@ -100,6 +100,7 @@ async function start() {
       storage: fileStorage(folder.path),
       onError() {},
     });
+    if (!showsRows) return rooms;
     const lists = [rooms.room('team/1').rows(tasks), rooms.room('team/1').rows(diary)] as const;
     for (const list of lists) list.subscribe(() => {});
     await until(() => lists[0].get('7') !== undefined && lists[1].get('monday') !== undefined);
@@ -196,6 +197,15 @@ describe('a pending call', () => {
     await until(() => refused.length > 0);
     await refused[0]!.resend();
     await until(bobSeesSecret);
+  });
+
+  it('is refused if it writes the child from another topic, and its tab has shown nothing', async () => {
+    const { ann, pool, commit, outcomeOf } = await start({ showsRows: false });
+    const call = await ann.mutate(runInDiary, COMMENT);
+    // A younger call does not say its age.
+    await pool.query('select pg_sleep(1.1)');
+    await commit(DELETE, create('bob'));
+    expect(await outcomeOf(call)).toMatchObject(REFUSED);
   });
 
   it('is refused if no note tells which rows it has changed', async () => {

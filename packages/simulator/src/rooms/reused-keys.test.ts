@@ -504,6 +504,20 @@ it("stores a pending child of its user's own new row in a store from a compacted
   expect(await stage.comeBack()).toEqual(STORED);
 });
 
+it("refuses a pending child if its user's other device has only changed the new row, in a store from a compacted log", async () => {
+  const stage = await start();
+  await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+  await stage.reuseKey();
+  const laptop = new ClientPage(stage.world, 'sam');
+  const room = laptop.front().room('firm');
+  await laptop.lead();
+  await stage.world.wait(SOON_MS);
+  await stage.settle(room.update(tasks, 'a', { title: 'edited' }));
+  await compact(stage);
+  await loseStore(stage);
+  expect(await stage.comeBack()).toEqual(REFUSED);
+});
+
 it('stores the child of a tab that has just connected to a store from a compacted log', async () => {
   const stage = await start({ showsTasks: false });
   stage.samsPage.setOffline(true);
@@ -629,6 +643,13 @@ describe('an update by a page of 0.3.0', () => {
     const stage = await start();
     await stage.reuseKey();
     expect(await update(await connect(stage), 1, true)).toBe('Superseded');
+  });
+
+  it('without a copy is stored if it is repeated, and its row is unchanged in a store from a compacted log', async () => {
+    const stage = await start();
+    await compact(stage);
+    await loseStore(stage);
+    expect(await update(await connect(stage), 1, true)).toBe('written');
   });
 
   it('is stored for a new program, also if that holds back further writes', async () => {

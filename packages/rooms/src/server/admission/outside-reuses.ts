@@ -35,8 +35,7 @@ interface LaneValues {
 }
 
 /** A call names no offsets of another room or topic, so the time decides there. */
-interface OtherLane extends LaneValues {
-  readonly author: string;
+interface OtherLane extends LaneValues, Pick<Sender, 'author' | 'hasWaited'> {
   readonly madeMs: number;
 }
 
@@ -45,14 +44,19 @@ const guardedTables = /*@__PURE__*/ new WeakMap<App, readonly string[]>();
 
 /** Must be called before the server is ready, so that its peers can ask it. */
 export function answerAboutReuses(services: Services): void {
-  const answer = ({ author, madeMs, ...lane }: OtherLane): Promise<Refused | undefined> =>
+  const answer = ({
+    author,
+    madeMs,
+    hasWaited,
+    ...lane
+  }: OtherLane): Promise<Refused | undefined> =>
     whyReplacedIn(
       services,
       lane,
-      { author, mayHaveWaited: true, offsetAtArrival: undefined },
+      { author, madeMs, hasWaited, mayHaveWaited: true, offsetAtArrival: undefined },
       {
         ...{ room: lane.room, topic: lane.topic, sequence: 0, key: null, value: null, headers: [] },
-        ...{ call: undefined, target: undefined, acceptedMs: madeMs },
+        ...{ call: undefined, target: undefined, acceptedMs: undefined },
       },
     );
   questions.set(services, atRoom(services, 'reused keys of a call', answer));
@@ -75,7 +79,7 @@ export function reuseCheckOf(
 ): ReuseCheck | undefined {
   const tables = guardedTablesOf(services.app);
   if (tables.length === 0 || write.acceptedMs !== undefined) return undefined;
-  const { author, mayHaveWaited, arrivedMs = 0 } = sender;
+  const { author, mayHaveWaited, hasWaited, arrivedMs = 0 } = sender;
   return {
     tables,
     isLate: () => mayHaveWaited ?? Math.abs(services.clock.wallTimeMs() - arrivedMs) > PROMPT_MS,
@@ -85,17 +89,32 @@ export function reuseCheckOf(
       return table ? ancestryOf(app, app.rulesOf(room)?.view, table.name) !== undefined : false;
     },
     async refusalOf(values) {
-      const madeMs = (mayHaveWaited && shownBy(write).boundMs) ?? arrivedMs;
+      const madeMs = (mayHaveWaited && (await madeMsOf(services, sender, write))) ?? arrivedMs;
       for (const lane of guardedLanesOf(services, values)) {
         const refusal =
           lane.room === write.room && lane.topic === write.topic
             ? await whyReplacedIn(services, lane, sender, write)
-            : await questions.get(services)!({ ...lane, author, madeMs });
+            : await questions.get(services)!({ ...lane, author, madeMs, hasWaited });
         if (refusal !== undefined) return refusal;
       }
       return undefined;
     },
   };
+}
+
+/** How late the knowledge of a call is that may have waited for a connection. Undefined if it was made when it arrived. */
+async function madeMsOf(
+  { logs }: Services,
+  sender: Sender,
+  write: SentWrite,
+): Promise<number | undefined> {
+  const { boundMs } = shownBy(write);
+  if (boundMs !== undefined) return boundMs;
+  const { partition } = logs.of(write.topic, write.room);
+  const point = await partition.ask((store) => sender.estimateIn?.(store)?.earliest);
+  if (point === undefined) return sender.madeMs;
+  if ('atMs' in point) return point.atMs;
+  return (await partition.recordAt(point.offset))?.timestampMs ?? 0;
 }
 
 function guardedLanesOf(services: Services, values: readonly WrittenValue[]): Iterable<LaneValues> {
@@ -136,7 +155,7 @@ async function whyReplacedIn(
       written.push({ key: key!, value: change.value, headers: withVersion([], change.version) });
   }
   const touched = await touchedBy({ services, room, topic }, partition, written, changed);
-  const seen = write.acceptedMs === undefined ? seenBy(write) : undefined;
+  const seen = seenBy(write);
   // undone-calls.ts has refused a call whose origin is unreadable.
   const shown = seen === 'unreadable' ? undefined : seen;
   return whyRowReplaced(sender, partition, write, shown, touched, changed);

@@ -45,6 +45,7 @@ export interface Estimate {
 
 export interface Sender {
   readonly author: string;
+  readonly writer?: { readonly key: string };
   readonly allowance?: Allowance;
   /** Whether the write may have been made before its page connected. */
   readonly mayHaveWaited: true | undefined;
@@ -127,10 +128,20 @@ async function fateOf(question: Question, row: LogRecord, mayCreate: boolean): P
   const lineage = await lineageOf(partition, row, searchedFrom, (versions) =>
     sender.allowance?.take('work', versions / READS_PER_RECORD),
   );
-  if (lineage.type === 'kept' || lineage.first?.author === author) return 'kept';
-  if (lineage.type === 'unknown') return 'unknown';
+  if (lineage.type === 'kept') return 'kept';
+  if (lineage.type === 'unknown') return isOwnRow(question, lineage.first) ? 'kept' : 'unknown';
+  if (lineage.first?.author === author) return 'kept';
   return mayCreate && isAtOrBefore(lineage.deletion, searchedFrom) ? 'kept' : 'replaced';
 }
+
+/**
+ * `first` is the earliest version that the log still has. It may be a change that the user has made to somebody else's row on
+ * another device, unless the store was following the log then, and so would list the version in front of it.
+ */
+const isOwnRow = ({ sender, partition }: Question, first: LogRecord | undefined): boolean =>
+  first?.author === sender.author &&
+  (first.timestampMs > partition.attachedMs ||
+    (first.writer !== undefined && first.writer === sender.writer?.key));
 
 function knowledgeOf(
   { sender, write: { acceptedMs }, seen }: Question,

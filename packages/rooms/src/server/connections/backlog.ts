@@ -23,7 +23,7 @@ import { hasDatabase, restartedMs } from '../log/lost-calls.ts';
 import { restoredMsOf } from '../log/restore-time.ts';
 import { isPositionUndone } from '../log/undone-states.ts';
 import { AwaitsLostWrite, type Outcome, type Write } from '../log/writes/write.ts';
-import { hasViews, topicIn } from '../readers/queries/query-names.ts';
+import { hasAnyView, hasViews, topicIn } from '../readers/queries/query-names.ts';
 import type { Services } from '../services.ts';
 import type { Page } from './page.ts';
 import { UndoneLanes, type Lane } from './undone-lanes.ts';
@@ -194,26 +194,28 @@ export class Backlog {
 
   /** Whether the page had seen what the write's lane has lost. Fails with `AwaitsLostWrite` while it may have yet to name that. */
   async hasSeenLostRecords(write: Member): Promise<boolean> {
-    const { clock, logs } = this.#services;
+    const { logs } = this.#services;
     const name = nameOf(write);
     for (const [key, named] of this.#unjudged ?? [])
       if (nameOf(named) === name) await this.#judge(key);
     const isUndone = await this.#usedLanes().has(write);
     this.#awaitEnd();
     if (isUndone) return true;
-    if (clock.monotonicMs() - this.#lastCheckMs >= NEXT_CHECK_MS) return false;
+    if (!this.#mayNameCopies) return false;
     // Not every restore is noted, and any unused copy may be the newest. So a write from before this connection waits in any case.
-    const arrivedMs = this.#unanswered?.get(write) ?? this.#startMs;
-    const wasPending = write.isRepeated || arrivedMs - this.#startMs < NEXT_CHECK_MS;
     const { partition } = logs.of(write.topic, write.room);
-    if (!wasPending && (await restoredMsOf(partition)) === 0) return false;
+    if (!this.#wasPending(write) && (await restoredMsOf(partition)) === 0) return false;
     throw new AwaitsLostWrite({ isBrief: true });
   }
 
   /** The same for a call in a database. One that has run without a break has lost nothing, whatever the log has. */
   async hasSeenLostChanges(call: Member): Promise<boolean> {
     const hasRestarted = (await restartedMs(this.#services, call.topic)) !== undefined;
-    return hasRestarted && this.hasSeenLostRecords(call);
+    if (hasRestarted) return this.hasSeenLostRecords(call);
+    // Under a view, the positions of its copies also tell how old the call is (write-ages.ts).
+    if (hasAnyView(this.#services.app) && this.#mayNameCopies && this.#wasPending(call))
+      throw new AwaitsLostWrite({ isBrief: true });
+    return false;
   }
 
   close(): void {
@@ -222,6 +224,15 @@ export class Backlog {
     this.#unjudged = undefined;
     this.#refused = undefined;
     this.#beginRepairs();
+  }
+
+  get #mayNameCopies(): boolean {
+    return this.#services.clock.monotonicMs() - this.#lastCheckMs < NEXT_CHECK_MS;
+  }
+
+  #wasPending(write: Member): boolean {
+    const arrivedMs = this.#unanswered?.get(write) ?? this.#startMs;
+    return write.isRepeated || arrivedMs - this.#startMs < NEXT_CHECK_MS;
   }
 
   get #isOver(): boolean {

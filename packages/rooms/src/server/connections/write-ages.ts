@@ -55,10 +55,9 @@ export class WriteAges {
     const { sequence } = write;
     const reached =
       sequence > this.#liveSequence ? { atMs: this.#liveMs } : this.#reached(write, store);
-    if (sequence < this.#firstUnsent) return { earliest: ANY_TIME, likely: reached ?? ANY_TIME };
-    // Such a page has never shown or written a row here. Mostly it is a program that writes as it starts.
-    const earliest = reached ?? { atMs: this.#connectedMs };
-    return { earliest, likely: earliest };
+    // Otherwise the page has never shown or written a row here. Mostly it is a program that writes as it starts.
+    const likely = reached ?? { atMs: this.#connectedMs };
+    return { earliest: sequence < this.#firstUnsent ? ANY_TIME : likely, likely };
   }
 
   /** How far the page had come on earlier connections. Undefined if nothing shows that it has used the lane. */
