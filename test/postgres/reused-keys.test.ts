@@ -38,7 +38,7 @@ beforeAll(async () => void (server = await startPostgres(await freePort())));
 afterAll(() => server[Symbol.asyncDispose]());
 
 /** Only its owner sees a task. Ann's device has shown her task 7, and is offline. */
-async function start() {
+async function start(limits: { ruleTimeoutMs?: number } = {}) {
   const name = `test${++count}`;
   const admin = poolOf(server.urlOf());
   await admin.query(`create database ${name}`);
@@ -60,6 +60,7 @@ async function start() {
   const firstRuns = new Map<string, unknown>();
   const app = defineApp({
     topics: { tasks, comments, replies, diary },
+    limits,
     authenticate: (_, { token }) => ({ id: token! }),
     rooms: {
       'team/:id': {
@@ -79,7 +80,17 @@ async function start() {
       },
     },
   });
-  const broker = await startBroker({ app, port: 0, httpPort: 0, logger: quietLogger(name) });
+  const warnings: string[] = [];
+  const quiet = quietLogger(name);
+  const logger: typeof quiet = {
+    ...quiet,
+    warn(message, fields) {
+      warnings.push(String(fields?.['error']));
+      quiet.warn(message, fields);
+    },
+    child: () => logger,
+  };
+  const broker = await startBroker({ app, port: 0, httpPort: 0, logger });
   let bridge = db.bridge(broker);
   const folder = await temporaryFolder();
   onTestFinished(async () => {
@@ -127,7 +138,7 @@ async function start() {
   }
 
   return {
-    ...{ pool, db, ann, refused, connect, commit },
+    ...{ pool, db, device, ann, refused, warnings, connect, commit },
     async hasRun(text: string): Promise<boolean> {
       const hasEnded = "select where pg_xact_status($1::xid8) <> 'in progress'";
       return (await pool.query(hasEnded, [firstRuns.get(text)])).rowCount === 1;
@@ -240,6 +251,53 @@ describe('a pending call', () => {
     stage.startBridge();
     expect(await call.settled()).toMatchObject(SENT);
     expect(await stage.bobSeesSecret()).toBe(true);
+  });
+
+  it('leaves the connections to other calls while it waits for a bridge', async () => {
+    // No call gives up during the test.
+    const stage = await start({ ruleTimeoutMs: 600_000 });
+    const { pool, device } = stage;
+    const commentOf = (id: string): string => `insert into comments values ('${id}', 7)`;
+    const stored = async (): Promise<unknown[]> =>
+      (await pool.query('select id from comments')).rows.map(({ id }) => id);
+    // Calls may use five connections, and those of one page run side by side only in different rooms.
+    const rooms = ['2', '3', '4', '5', '6', '7', '8'];
+    const late = [];
+    for (const id of rooms) late.push(await device.room(`team/${id}`).mutate(run, commentOf(id)));
+    await stage.stopBridge();
+    await pool.query("update tasks set title = 'new' where id = 7");
+    stage.connect();
+    for (const id of rooms) await until(() => stage.hasRun(commentOf(id)));
+
+    // A call of server code is prompt however slow the machine is.
+    const prompt = stage.asBob(commentOf('prompt'));
+    const tuesday = "insert into diary values ('tuesday')";
+    const unguarded = await device.room('team/1').mutate(runInDiary, tuesday);
+    await until(async () => (await pool.query('table diary')).rowCount === 2);
+    await until(async () => (await stored()).length > 0);
+    expect(await stored()).toEqual(['prompt']);
+
+    stage.startBridge();
+    await prompt;
+    for (const call of [...late, unguarded]) expect(await call.settled()).toMatchObject(SENT);
+  });
+
+  it('keeps its connection and its place when an attempt has waited in vain', async () => {
+    const stage = await start({ ruleTimeoutMs: 2000 });
+    const first = await stage.ann.mutate(run, COMMENT);
+    const second = await stage.ann.mutate(run, "update comments set text = 'second'");
+    await stage.stopBridge();
+    await stage.pool.query("update tasks set title = 'new' where id = 7");
+    let closedCount = 0;
+    stage.pool.on('release', (error) => void (closedCount += Number(Boolean(error))));
+    stage.connect();
+    await until(() => stage.warnings.some((it) => it.includes('waits for earlier changes')));
+    expect(closedCount).toBe(0);
+    stage.startBridge();
+    expect([await first.settled(), await second.settled()]).toMatchObject([SENT, SENT]);
+    expect((await stage.pool.query('select text from comments')).rows).toEqual([
+      { text: 'second' },
+    ]);
   });
 
   it("is refused if another user's call has reused the key before a bridge has seen the deletion", async () => {

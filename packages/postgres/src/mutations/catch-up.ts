@@ -1,15 +1,16 @@
 /**
  * Lets a call wait until the rooms have what is committed in some tables. It waits between two runs, so it holds no locks, and
- * only for the changes that were there at first, so a busy table cannot keep it waiting.
+ * has a connection only while it looks. It waits only for the changes that were there at first, so a busy table cannot keep it waiting.
  */
-import { Changes, type OutsideCall } from '@odradek/rooms/bridges';
+import type { OutsideCall } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
 import { select } from '../tables/catalog.ts';
+import { WaitedInVain, type Pause } from './call-pool.ts';
 import { COMMITTED_NOTES, audiencesOf, isIn, topicsOf } from './changed-rows.ts';
 
-/** Of the time of one attempt. After that the call gives up its connection, and waits as in an outage. */
+/** Of the time of one attempt. After that the call waits as in an outage. */
 const WAIT_SHARE = 0.4;
 const FIRST_PAUSE_MS = 5;
 const PAUSE_MS_MAX = 200;
@@ -31,61 +32,64 @@ export interface Lag {
 
 export const noLag = (): Lag => ({ tables: [], awaited: { stage: 'any' } });
 
-/** The call has to roll back, `wait`, and run again. */
+/** The call has to roll back, wait as `nextPause` says, and run again. */
 export class RoomsBehind extends Error {}
 
 /** It belongs to one attempt of a call. */
 export class CatchUp {
   readonly #call: OutsideCall<unknown>;
-  readonly #sql: Queryable;
   readonly #lag: Lag;
   readonly #deadlineMs: number;
   /** The tables for which this attempt has waited. */
   #current: readonly string[] = [];
   #log: string | undefined;
+  #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(call: OutsideCall<unknown>, sql: Queryable, lag: Lag) {
+  constructor(call: OutsideCall<unknown>, lag: Lag) {
     this.#call = call;
-    this.#sql = sql;
     this.#lag = lag;
     this.#deadlineMs = call.clock.monotonicMs() + WAIT_SHARE * call.timeoutMs;
   }
 
   /** Call it in the call's transaction. Rejects with `RoomsBehind`. */
-  async require(tables: readonly string[]): Promise<void> {
+  async require(sql: Queryable, tables: readonly string[]): Promise<void> {
     const open = tables.filter((it) => !this.#current.includes(it));
-    if (open.length === 0 || (await this.#look(open, { stage: 'any' })) === undefined) return;
+    if (open.length === 0 || (await this.#look(sql, open, { stage: 'any' })) === undefined) return;
     this.#lag.tables = [...new Set([...this.#lag.tables, ...tables])];
     throw new RoomsBehind('the call waits until a bridge has brought earlier changes');
   }
 
-  /** Call it outside a transaction. Rejects if the time is over. */
-  async wait(wakeBridges: () => void): Promise<void> {
+  /** Call it outside a transaction. Resolves with undefined if the call may run, and rejects with `WaitedInVain` if the time is over. */
+  async nextPause(sql: Queryable): Promise<Pause | undefined> {
     const lag = this.#lag;
-    const { clock } = this.#call;
-    if (lag.tables.length === 0) return;
-    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      const awaited = await this.#look(lag.tables, lag.awaited);
-      lag.awaited = awaited ?? { stage: 'any' };
-      if (awaited === undefined) break;
-      if (clock.monotonicMs() > this.#deadlineMs)
-        throw new Error('the call waits for earlier changes: does a bridge run? Is it behind?');
-      wakeBridges();
-      await new Changes(clock).pause(pauseMs);
+    if (lag.tables.every((it) => this.#current.includes(it))) return undefined;
+    const awaited = await this.#look(sql, lag.tables, lag.awaited);
+    lag.awaited = awaited ?? { stage: 'any' };
+    if (awaited === undefined) {
+      this.#current = lag.tables;
+      return undefined;
     }
-    this.#current = lag.tables;
+    const pauseMsMax = this.#deadlineMs - this.#call.clock.monotonicMs();
+    if (pauseMsMax <= 0)
+      throw new WaitedInVain(
+        'the call waits for earlier changes: does a bridge run? Is it behind?',
+      );
+    const pauseMs = this.#pauseMs;
+    this.#pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+    return { pauseMs, pauseMsMax: Math.ceil(pauseMsMax) };
   }
 
   /** Resolves with undefined if the log has all that was awaited. */
-  async #look(tables: readonly string[], awaited: Awaited): Promise<Awaited | undefined> {
+  async #look(
+    sql: Queryable,
+    tables: readonly string[],
+    awaited: Awaited,
+  ): Promise<Awaited | undefined> {
     if (this.#log === undefined) {
-      const [source] = await select<{ id: string }>(
-        this.#sql,
-        'select id::text from odradek.source',
-      );
+      const [source] = await select<{ id: string }>(sql, 'select id::text from odradek.source');
       this.#log = await this.#call.logId(source!.id);
     }
-    const results: unknown = await this.#sql.query(`select ${NO_BITMAP_SCANS};
+    const results: unknown = await sql.query(`select ${NO_BITMAP_SCANS};
       select ${lastUncollected(tables, awaited)}::text as uncollected,
         ${lastCollected(tables, awaited, this.#log)}::text as collected`);
     type Row = Record<'uncollected' | 'collected', string | null>;

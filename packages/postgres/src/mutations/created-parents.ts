@@ -63,7 +63,7 @@ export async function refusalOfAdoption(
   try {
     synced = await syncedParentsOf(open, check);
     if (synced === undefined) return undefined;
-    await open.locks.take(synced.locks);
+    await open.locks.take(open.sql, synced.locks);
     return await decide(open, check);
   } catch (error) {
     if (synced?.pause && isUncompilable(error)) throw awaitingAudience(synced.pause, error);
@@ -113,7 +113,7 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
   // One round would merge the deletion and the new row into a change, and a pending child could not tell the two rows apart.
   if (isDeletionUnseen) {
     const topics = new Set(parents.map(({ topic }) => topic));
-    await open.catchUp.require(tablesIn(check.parents, [...topics]));
+    await open.catchUp.require(sql, tablesIn(check.parents, [...topics]));
   }
   return undefined;
 }

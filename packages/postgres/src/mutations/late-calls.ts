@@ -67,7 +67,7 @@ async function decide(
   const tables = tablesIn(check.tables, topics);
   if (tables.length === 0) return undefined;
   // Only the rooms remember a reuse, so it has to have reached them.
-  await catchUp.require(tables);
+  await catchUp.require(sql, tables);
 
   for (const noted of await notedIn(sql, OWN_NOTES, tables)) {
     if (noted.ids === null && noted.pause !== null) throw awaitingAudience(noted.pause);

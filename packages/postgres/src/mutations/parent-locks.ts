@@ -21,19 +21,14 @@ export const locksNeededFor = (parents: readonly string[]): string => `array(
 
 /** The locks of one call. It remembers them from one run of the call to the next. */
 export class ParentLocks {
-  readonly #sql: Queryable;
   #ids: readonly string[] = [];
 
-  constructor(sql: Queryable) {
-    this.#sql = sql;
-  }
-
   /** They are held until the transaction ends. */
-  async take(ids: readonly string[]): Promise<void> {
+  async take(sql: Queryable, ids: readonly string[]): Promise<void> {
     this.#ids = ids;
     if (ids.length === 0) return;
     // The order prevents deadlocks. The date keeps the rows from being purged, which would hide a conflict.
-    await this.#sql.query(
+    await sql.query(
       `insert into odradek.calls (id, called_at) select id, 'infinity' from unnest($1::text[]) as id order by id collate "C"
        on conflict (id) do update set called_at = excluded.called_at`,
       [ids],
@@ -41,7 +36,7 @@ export class ParentLocks {
   }
 
   /** Takes those that the latest check has asked for. */
-  takeAgain(): Promise<void> {
-    return this.take(this.#ids);
+  takeAgain(sql: Queryable): Promise<void> {
+    return this.take(sql, this.#ids);
   }
 }

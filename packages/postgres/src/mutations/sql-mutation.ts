@@ -4,7 +4,7 @@ import { failureOf, isOutage, refusalIn, storedResult } from '@odradek/rooms/bri
 import type { GuardedOutsideCall, OutsideFunction, ReuseCheck } from '@odradek/rooms/bridges';
 import type { Pool, Queryable } from '../pool.ts';
 import { append } from './append.ts';
-import { callPoolOf } from './call-pool.ts';
+import { callPoolOf, type Pause } from './call-pool.ts';
 import { UNDO_FUNCTION, commitCall, earlierAnswer, openCall } from './call-record.ts';
 import type { Answer, Opened, Verdict } from './call-record.ts';
 import { CatchUp, RoomsBehind, noLag, type Lag } from './catch-up.ts';
@@ -41,6 +41,15 @@ const RUNS_MAX = 10;
  * The first runs do not, because that holds up the others for longer, and can cause a deadlock.
  */
 const OPTIMISTIC_RUNS = 2;
+
+/** What an attempt of a call keeps while it pauses without a connection. */
+interface Attempt {
+  readonly locks: ParentLocks;
+  readonly catchUp: CatchUp;
+  isolation: SqlMutationOptions['isolation'];
+  isLate: boolean;
+  runs: number;
+}
 
 const lags = new WeakMap<ReuseCheck, Lag>();
 
@@ -85,20 +94,26 @@ export function outsideFunctionOf<Args>(
 
   async function answerOf(
     call: GuardedOutsideCall<Args>,
+    attempt: Attempt,
     sql: Queryable,
     lockTimeoutMs: number,
-  ): Promise<Answer> {
+  ): Promise<Answer | Pause> {
     const { givenUpFor, orphans, reuses } = call;
-    let { isolation } = options;
-    const locks = new ParentLocks(sql);
-    const catchUp = new CatchUp(call, sql, lagOf(call));
-    const isLate = reuses?.isLate() === true;
-    await catchUp.wait(onCommit);
-    for (let runs = 1; ; runs++) {
+    const { locks, catchUp } = attempt;
+    attempt.isLate ||= reuses?.isLate() === true;
+    for (;;) {
+      // The last look and the run share a turn, so that no wait in line lets the look grow old.
+      const pause = await catchUp.nextPause(sql);
+      if (pause !== undefined) {
+        // This wakes the bridges.
+        onCommit();
+        return pause;
+      }
+      attempt.runs++;
       try {
-        const opened = await openCall(sql, call, isolation, lockTimeoutMs);
+        const opened = await openCall(sql, call, attempt.isolation, lockTimeoutMs);
         if (opened === undefined) return await earlierAnswer(sql, call);
-        if (runs > OPTIMISTIC_RUNS) await locks.takeAgain();
+        if (attempt.runs > OPTIMISTIC_RUNS) await locks.takeAgain(sql);
         const terms = givenUpFor
           ? failureOf(name, givenUpFor)
           : await call.whyUndone?.(opened.incarnation);
@@ -108,23 +123,35 @@ export function outsideFunctionOf<Args>(
           verdict = (await refusalOfEscape(open, terms)) ?? verdict;
         if (orphans !== undefined && !('reason' in verdict))
           verdict = (await refusalOfAdoption(open, orphans)) ?? verdict;
-        if (isLate && !('reason' in verdict))
+        if (reuses !== undefined && attempt.isLate && !('reason' in verdict))
           verdict = (await refusalOfReuse(open, reuses)) ?? verdict;
         await commitCall(sql, call, opened, verdict);
         if ('reason' in verdict) return verdict;
         onCommit();
         return {};
       } catch (error) {
-        const isBehind = error instanceof RoomsBehind;
-        if (error instanceof NeedsIsolation) isolation = error.isolation;
-        else if (!(isBehind || isConflict(error)) || runs >= RUNS_MAX) throw error;
+        const mayPass = error instanceof RoomsBehind || isConflict(error);
+        if (error instanceof NeedsIsolation) attempt.isolation = error.isolation;
+        else if (!mayPass || attempt.runs >= RUNS_MAX) throw error;
         await sql.query('rollback');
-        if (isBehind) await catchUp.wait(onCommit);
       }
     }
   }
 
-  return (call) => callPoolOf(pool).run(call, answerOf.bind(null, call));
+  return (call) => {
+    let attempt: Attempt | undefined;
+    return callPoolOf(pool).run(call, (sql, lockTimeoutMs) => {
+      // The time to wait for a bridge begins with the first turn.
+      attempt ??= {
+        locks: new ParentLocks(),
+        catchUp: new CatchUp(call, lagOf(call)),
+        isolation: options.isolation,
+        isLate: false,
+        runs: 0,
+      };
+      return answerOf(call, attempt, sql, lockTimeoutMs);
+    });
+  };
 }
 
 /** Rejects if the call has to run again. */
