@@ -15,6 +15,7 @@ import { prefixOfHost } from '../store/virtual-hosts.ts';
 import { Allowance } from './allowance.ts';
 import type { Input } from './input.ts';
 import type { LoginExchange, LoginStep, Logins } from './logins.ts';
+import { OutgoingLine } from './outgoing-line.ts';
 import type { Socket } from './socket.ts';
 
 /** The side of a connection that speaks one version of AMQP. */
@@ -44,6 +45,7 @@ export class Peer implements Caller {
   readonly incomplete: Allowance;
   /** For channels, sessions, consumers and links. */
   readonly state: Allowance;
+  readonly outgoing: OutgoingLine;
   protocol: Protocol | undefined;
   virtualHost = '/';
   /**
@@ -68,6 +70,7 @@ export class Peer implements Caller {
     this.logger = logger;
     this.incomplete = new Allowance(services.pools.incomplete);
     this.state = new Allowance(services.pools.state);
+    this.outgoing = new OutgoingLine(services.conversions, socket);
     this.owner = { server: services.servers.run, connection: number, isListed: true };
     this.#failAfter(
       HANDSHAKE_TIMEOUT_MS,
@@ -155,22 +158,6 @@ export class Peer implements Caller {
     if (!(result instanceof Promise)) return result;
     this.socket.countUnstored(conversion.sizeBytes);
     return result.finally(() => this.socket.countUnstored(-conversion.sizeBytes));
-  }
-
-  /** Converts a message for the client. Until `use` is called, the consumers of the connection have no credit. */
-  convertOutgoing<T>({ sizeBytes, begin, use }: Conversion<T, void>): void | Promise<void> {
-    let endHold = (): void => {};
-    const result = this.services.conversions.run(this, {
-      sizeBytes,
-      begin,
-      use(converted) {
-        endHold();
-        return use(converted);
-      },
-    });
-    if (!(result instanceof Promise)) return;
-    endHold = this.socket.hold();
-    return result.finally(endHold);
   }
 
   /** Counts a message until it is stored. `then` gets the result, or the error. */

@@ -36,11 +36,12 @@ export class Socket {
   /** While this is true, consumers get no further messages. */
   get isCongested(): boolean {
     return (
-      this.#isEnded ||
-      this.#awaitsDrain ||
-      this.#holdCount > 0 ||
-      this.#output.length >= UNSENT_BYTES_MAX
+      this.#isEnded || this.#awaitsDrain || this.isHeld || this.#output.length >= UNSENT_BYTES_MAX
     );
+  }
+
+  get isHeld(): boolean {
+    return this.#holdCount > 0;
   }
 
   get isEnded(): boolean {

@@ -17,8 +17,10 @@ export class Outlet {
   /** Since when it has had messages but no credit. */
   blockedSinceMs: number | undefined;
   isReading = false;
-  /** The first waiting message is large, and its record is being converted. */
+  /** The first waiting message is large, and its record is being converted or waits for its turn. */
   isConverting = false;
+  /** Since the last delivery, a record was decoded in vain, because the credit was gone by then. */
+  wasOvertaken = false;
   readonly waiting: Assignment[] = [];
   #keptBytes = 0;
   #received = 0;
@@ -69,6 +71,7 @@ export class Outlet {
   deliverFirst({ message, sizeBytes }: Decoded): void {
     const { record, partition, offset, failures, isRedelivered } = this.waiting.shift()!;
     this.#keptBytes -= bytesOf(record!);
+    this.wasOvertaken = false;
     this.receiver.deliver({
       ticket: { partition, offset },
       message,

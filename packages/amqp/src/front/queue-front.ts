@@ -179,6 +179,7 @@ export class QueueFront implements Source {
     this.#due.delete(outlet);
     this.#options.send({ type: 'detach', member: outlet.id });
     for (const assignment of outlet.takeWaiting()) this.#giveBack(assignment);
+    outlet.receiver.reader.outgoing.wake();
   }
 
   #giveBack({ partition, offset, isRedelivered }: Assignment): void {
@@ -223,13 +224,18 @@ export class QueueFront implements Source {
     const { receiver, waiting } = outlet;
     const refusal = rights.refusalOf(receiver);
     if (refusal !== undefined) throw refusal;
-    if (waiting.length === 0 || outlet.isConverting) return false;
-    if (receiver.credit <= 0) {
+    const { outgoing } = receiver.reader;
+    if (outlet.isConverting) outgoing.wake();
+    if (waiting.length === 0) return false;
+    const hasCredit = receiver.credit > 0;
+    // A hold ends without the client's help, and then all consumers of the connection are woken.
+    if (!hasCredit && !outgoing.holdsSocket) {
       outlet.blockedSinceMs ??= clock.monotonicMs();
       this.#timer ??= clock.setTimeout(() => this.#unblock(), BLOCKED_MS_MAX);
       return false;
     }
     outlet.blockedSinceMs = undefined;
+    if (!hasCredit || outlet.isConverting) return false;
     if (waiting[0]!.record === undefined) {
       if (!outlet.isReading) void this.#read(outlet);
       return false;
@@ -240,20 +246,26 @@ export class QueueFront implements Source {
     return false;
   }
 
-  /** Converts and delivers the first message. If the consumer has no credit by then, the message goes on waiting. */
+  /**
+   * Converts and delivers the first message. If the consumer has no credit by then, the message goes on waiting. The next
+   * attempt holds the socket, because small messages could take the shared credit every time.
+   */
   #convertFirst(outlet: Outlet): void | Promise<void> {
     const { receiver, waiting } = outlet;
     const first = waiting[0]!;
     const isWanted = (): boolean => waiting[0] === first;
-    return receiver.reader.convertOutgoing({
+    return receiver.reader.outgoing.convert({
       // The outlet has counted the record.
       sizeBytes: 0,
+      holdsSocket: outlet.wasOvertaken,
+      mayBegin: () => !isWanted() || receiver.credit > 0,
       begin: () => whileWanted(isWanted, decodeRecord(first.record!)),
       use: (decoded) => {
         const refusal = outlet.isConverting ? this.#options.rights.refusalOf(receiver) : undefined;
         if (refusal !== undefined) throw refusal;
-        if (decoded !== undefined && isWanted() && receiver.credit > 0)
-          outlet.deliverFirst(decoded);
+        if (decoded === undefined || !isWanted()) return;
+        if (receiver.credit > 0) outlet.deliverFirst(decoded);
+        else outlet.wasOvertaken = true;
       },
     });
   }

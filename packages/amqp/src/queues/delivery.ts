@@ -2,7 +2,7 @@
  * Defines `Delivery` and `Receiver`. A delivery is a message that the server has taken from a queue or a topic. A
  * receiver is an AMQP consumer that gets such messages.
  */
-import type { Conversion } from '../conversions.ts';
+import type { OutgoingLine } from '../connection/outgoing-line.ts';
 import type { AmqpError } from '../errors.ts';
 import type { Decoded } from '../message/message.ts';
 import type { Selector } from '../selector/selector.ts';
@@ -55,10 +55,9 @@ export interface Source {
 /** The connection of a receiver. */
 export interface Reader {
   readonly lease: Lease;
+  readonly outgoing: OutgoingLine;
   /** Ends the connection if its login has ended. */
   checkLogin(): void;
-  /** If the result is a promise, the receivers of the connection have no credit until `use` is called. */
-  convertOutgoing<T>(conversion: Conversion<T, void>): void | Promise<void>;
 }
 
 /** A consumer of AMQP 0-9-1, or a link of AMQP 1.0 on which the server sends. */

@@ -55,7 +55,11 @@ export class Connection091 implements Protocol {
     this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
       peer.fail(asAmqpError(error)),
     );
-    peer.socket.onWritable = () => this.#channels.forEach((it) => it.wake());
+    peer.socket.onWritable = () => {
+      // The line comes first, because small messages could congest the socket again.
+      peer.outgoing.wake();
+      this.#channels.forEach((it) => it.wake());
+    };
   }
 
   read(input: Input): boolean {

@@ -53,7 +53,11 @@ export class Connection1 implements Protocol {
     this.#commands = new Commands(peer.socket, peer.services.work, (error) =>
       peer.fail(asAmqpError(error)),
     );
-    peer.socket.onWritable = () => this.#sessions.forEach((it) => it.wake());
+    peer.socket.onWritable = () => {
+      // The line comes first, because small messages could congest the socket again.
+      peer.outgoing.wake();
+      this.#sessions.forEach((it) => it.wake());
+    };
   }
 
   read(input: Input): boolean {

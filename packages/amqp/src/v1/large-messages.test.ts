@@ -147,7 +147,13 @@ function setUp() {
       timers.shift()!();
     }
   };
-  return { session, socket, events, runTurns };
+  const setWindow = (frames: number): void =>
+    transfers.flow({
+      type: 'flow',
+      nextIncomingId: uint(transfers.nextOutgoingId),
+      incomingWindow: uint(frames),
+    });
+  return { session, socket, pool, events, runTurns, setWindow };
 }
 
 describe('an incoming link', () => {
@@ -220,8 +226,8 @@ describe('an outgoing link', () => {
     };
     const link = linkOf(0);
     rest.socket.onWritable = () => link.wake();
-    const deliver = (bytes: Uint8Array): void =>
-      link.deliver({
+    const deliver = (bytes: Uint8Array, to = link): void =>
+      to.deliver({
         ...atOnce(readMessage(bytes)),
         ticket: { partition: 0, offset: 0 },
         failures: 0,
@@ -236,14 +242,38 @@ describe('an outgoing link', () => {
     expect([outcomes, link.credit]).toEqual([['accepted'], 1]);
   });
 
-  it('lets the event loop run during a large message, and its connection takes no other', async () => {
-    const { link, other, socket, events, deliver, runTurns } = attach();
-    const creditsAtWake: number[][] = [];
-    socket.onWritable = () => creditsAtWake.push([link.credit, other.credit]);
+  it('lets the event loop run during a large message, and lets small ones of other links pass', async () => {
+    const { link, other, events, deliver, runTurns } = attach();
     deliver(LARGE);
-    expect([await runTurns(2), events, link.credit, other.credit]).toEqual([2, [], 0, 0]);
+    expect([await runTurns(2), events, link.credit, other.credit]).toEqual([2, [], 0, 2]);
+    deliver(SMALL, other);
+    expect([await runTurns(0), events]).toEqual([0, ['transfer']]);
     await runTurns();
-    expect([events, creditsAtWake]).toEqual([['transfer'], [[1, 2]]]);
+    expect([events, link.credit, other.credit]).toEqual([['transfer', 'transfer'], 1, 1]);
+  });
+
+  it('begins no further large message while the window of its session is closed', async () => {
+    const { link, other, events, deliver, runTurns, setWindow, pool } = attach();
+    deliver(LARGE);
+    deliver(LARGE, other);
+    setWindow(0);
+    await runTurns();
+    expect([events, pool.bytes]).toEqual([[], atOnce(writeMessage(messageOf(LARGE))).length]);
+    setWindow(1_000);
+    for (const woken of [other, link]) woken.wake();
+    expect([await runTurns(0), events]).toEqual([0, ['transfer']]);
+    await runTurns();
+    expect([events, pool.bytes]).toEqual([['transfer', 'transfer'], 0]);
+  });
+
+  it('gives back the messages that wait for the window or for their turn if it is stopped', async () => {
+    const { link, other, outcomes, deliver, runTurns, setWindow, pool } = attach();
+    deliver(LARGE);
+    deliver(LARGE, other);
+    setWindow(0);
+    await runTurns();
+    await Promise.all([link.stop(false), other.stop(false)]);
+    expect([await runTurns(), outcomes, pool.bytes]).toEqual([0, ['released', 'released'], 0]);
   });
 
   it.each([

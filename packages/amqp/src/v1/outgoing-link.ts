@@ -52,6 +52,8 @@ export class OutgoingLink implements Link, Receiver {
   #drain: 'none' | 'running' | 'waiting' = 'none';
   /** The message that is being encoded. It has used its credit already. */
   #encoding: Position | undefined;
+  /** Its bytes, if other links have filled the session's window while it was encoded. */
+  #encoded: Uint8Array | undefined;
   #isStopped = false;
 
   constructor(session: SessionContext, handle: number, attach: Of<'attach'>, origin: Origin) {
@@ -91,6 +93,8 @@ export class OutgoingLink implements Link, Receiver {
   wake(): void {
     const { source } = this.#origin;
     const { peer, transfers } = this.#session;
+    this.#sendEncoded();
+    peer.outgoing.wake();
     source.wake(this);
     if (this.#isStopped || this.#drain === 'running') return;
     if (!this.#credit.isDraining) this.#drain = 'none';
@@ -112,7 +116,7 @@ export class OutgoingLink implements Link, Receiver {
   }
 
   deliver(delivery: Delivery): void {
-    const { peer } = this.#session;
+    const { peer, transfers } = this.#session;
     const { source } = this.#origin;
     const { message, sizeBytes, failures, ticket } = delivery;
     const fields =
@@ -129,17 +133,25 @@ export class OutgoingLink implements Link, Receiver {
     const isWanted = (): boolean => this.#encoding === ticket;
     this.#encoding = ticket;
     this.#credit.use();
-    const sending = peer.convertOutgoing({
+    const sending = peer.outgoing.convert({
       sizeBytes,
+      mayBegin: () => !isWanted() || transfers.canSend,
       begin: () => whileWanted(isWanted, writeMessage({ ...message, fields, annotations })),
       use: (bytes) => {
         // After the end of the socket, `stop` gives the message back.
-        if (bytes !== undefined && isWanted() && !peer.socket.isEnded) this.#send(ticket, bytes);
+        if (bytes === undefined || !isWanted() || peer.socket.isEnded) return;
+        if (transfers.hasRoom) return this.#send(ticket, bytes);
+        this.#encoded = bytes;
+        peer.incomplete.count(bytes.length);
+        transfers.checkMemory();
       },
     });
     if (sending === undefined) return;
     this.#credit.holdEcho();
-    sending.catch((error: unknown) => this.ended(asAmqpError(error)));
+    sending.then(
+      () => this.wake(),
+      (error: unknown) => this.ended(asAmqpError(error)),
+    );
   }
 
   ended(error: AmqpError): void {
@@ -151,10 +163,25 @@ export class OutgoingLink implements Link, Receiver {
     const unsent = this.#encoding;
     this.#isStopped = true;
     this.#encoding = undefined;
+    this.#takeEncoded();
+    this.#session.peer.outgoing.wake();
     source.detach(this);
     this.#session.transfers.abandon(this.#handle, FAILED);
     if (unsent !== undefined) source.settle(unsent, 'released');
     await this.#origin.close?.(isClosed);
+  }
+
+  #takeEncoded(): Uint8Array | undefined {
+    const bytes = this.#encoded;
+    this.#encoded = undefined;
+    this.#session.peer.incomplete.give(bytes?.length ?? 0);
+    return bytes;
+  }
+
+  #sendEncoded(): void {
+    const { peer, transfers } = this.#session;
+    const bytes = transfers.hasRoom && !peer.socket.isEnded ? this.#takeEncoded() : undefined;
+    if (bytes !== undefined) this.#send(this.#encoding!, bytes);
   }
 
   #send(ticket: Position, bytes: Uint8Array): void {

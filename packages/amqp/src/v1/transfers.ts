@@ -54,14 +54,19 @@ export class Transfers {
   }
 
   get canSend(): boolean {
-    return this.#window > 0 && this.#unsent === undefined && !this.#peer.socket.isCongested;
+    return this.hasRoom && !this.#peer.socket.isCongested;
+  }
+
+  /** Whether the session could begin another message, if the socket takes it. */
+  get hasRoom(): boolean {
+    return this.#window > 0 && this.#unsent === undefined;
   }
 
   get isInMessage(): boolean {
     return this.#unsent !== undefined;
   }
 
-  /** `canSend` must have been true when the message was begun. Without `onSettled`, the message is sent as settled. */
+  /** `hasRoom` must be true. Without `onSettled`, the message is sent as settled. */
   send(handle: number, bytes: Uint8Array, onSettled?: OnSettled): void {
     const deliveryId = this.#nextDeliveryId;
     this.#nextDeliveryId = (deliveryId + 1) >>> 0;
@@ -77,8 +82,12 @@ export class Transfers {
     };
     this.#peer.incomplete.count(bytes.length);
     this.#sendFrames();
-    if (this.#unsent === undefined) return;
-    // The client's window has stopped the message. The check comes later, because the dispatcher must not change now.
+    if (this.#unsent !== undefined) this.checkMemory();
+  }
+
+  /** Call this when the client's window has stopped a message, and the message is counted as incomplete. */
+  checkMemory(): void {
+    // Not within this call, because the dispatcher must not change now.
     void Promise.resolve()
       .then(() => this.#peer.incomplete.take(0))
       .catch((error: unknown) => this.#peer.fail(asAmqpError(error)));
