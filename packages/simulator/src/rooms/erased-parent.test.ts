@@ -31,9 +31,15 @@ const app = defineApp({
   },
 });
 
-/** Ann has made the task, and Sam a note under it. With `isHidingLost`, the backup lacks that Ann has made the task private. */
-async function start({ isCall = false, isHidingLost = false } = {}) {
+/**
+ * Ann has made the task, and Sam a note under it. With `isHidingLost`, the backup lacks that Ann has made the task private.
+ * With `wasErased`, it lacks an erasure of Ann that came before the note.
+ */
+async function start({ isCall = false, isHidingLost = false, wasErased = false } = {}) {
   const world = await startBoard(app);
+  const server = () => world.servers[0]!.server!;
+  const erase = (policy: 'keep' | 'erase' | (() => { value: Row })) =>
+    world.result(server().eraseAuthor('ann', { rows: { tasks: policy, 'tasks/notes': 'keep' } }));
   const ann = new ClientPage(world, 'ann');
   const sam = new ClientPage(world, 'sam');
   const annsRoom = ann.front().room('firm');
@@ -48,16 +54,15 @@ async function start({ isCall = false, isHidingLost = false } = {}) {
   const restore = await backUp(world);
   if (isHidingLost) await world.result(annsRoom.update(tasks, 'a', { isPrivate: true }));
   await world.wait(SOON_MS);
+  if (wasErased) await erase('keep');
   if (isCall) await world.result(room.mutate(annotate));
   else await world.result(room.publish(notes, { key: 'note', value: NOTE }));
   await world.result(front.flush());
   for (const page of [ann, sam]) page.setOffline(true);
   await restore();
-  const server = () => world.servers[0]!.server!;
   return {
     world,
-    erase: (policy: 'keep' | 'erase' | (() => { value: Row })) =>
-      world.result(server().eraseAuthor('ann', { rows: { tasks: policy, 'tasks/notes': 'keep' } })),
+    erase,
     update: () => world.result(server().room('firm').update(tasks, 'a', { title: 'later' })),
     async comeBack(forMs = SOON_MS) {
       sam.setOffline(false);
@@ -74,6 +79,21 @@ it.each([false, true])('stores the child of a kept row at once; by a call: %s', 
   const { erase, comeBack } = await start({ isCall });
   await erase('keep');
   expect(await comeBack()).toEqual(STORED);
+});
+
+it.each([false, true])(
+  'does so if the restore has also lost a first erasure; by a call: %s',
+  async (isCall) => {
+    const { erase, comeBack } = await start({ isCall, wasErased: true });
+    await erase('keep');
+    expect(await comeBack()).toEqual(STORED);
+  },
+);
+
+it('refuses the child if that erasure had kept a later version', async () => {
+  const { erase, comeBack } = await start({ isHidingLost: true, wasErased: true });
+  await erase('keep');
+  expect(await comeBack()).toEqual({ notes: 0, refusals: ['Superseded'], pending: 0 });
 });
 
 it('does so if the kept row has changed since, and the store was built again', async () => {

@@ -16,11 +16,12 @@ export interface RowVersion {
 export const isResendable = ({ writer, author }: LogRecord): boolean =>
   writer !== undefined && isOfPage(writer) && writer.startsWith(`${author}|`);
 
-/** It stays the same if a page sends the write again. */
-export const versionNameOf = (row: LogRecord): string =>
-  JSON.stringify(
-    isResendable(row) ? [row.key, row.writer, row.sequence] : [row.offset, row.timestampMs],
-  );
+/** It stays the same if a page sends the write again, or if an erasure that has kept the row is repeated after a restore. */
+export function versionNameOf(row: LogRecord): string {
+  if (isResendable(row)) return JSON.stringify([row.key, row.writer, row.sequence]);
+  const isKept = row.author === null && row.acceptedMs < row.timestampMs;
+  return JSON.stringify(isKept ? [row.key, row.acceptedMs] : [row.offset, row.timestampMs]);
+}
 
 export const tagOf = (row: LogRecord): string =>
   bytesToHex(sha256(utf8Encode(versionNameOf(row))).subarray(0, TAG_BYTES));
