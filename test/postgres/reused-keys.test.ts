@@ -222,6 +222,17 @@ describe('a pending call', () => {
     expect(await outcomeOf(call)).toMatchObject(REFUSED);
   });
 
+  it.each([
+    ['spares a new row with the key', [DELETE, create('bob')], REFUSED, 1],
+    ['deletes a row that has only changed', [RENAME], SENT, 0],
+  ])('that deletes %s', async (_, meanwhile, outcome, rowCount) => {
+    const { ann, pool, commit, outcomeOf } = await start();
+    const call = await ann.mutate(run, DELETE);
+    await commit(...meanwhile);
+    expect(await outcomeOf(call)).toMatchObject(outcome);
+    expect(await pool.query('select from tasks where id = 7')).toMatchObject({ rowCount });
+  });
+
   it('is refused if no note tells which rows it has changed', async () => {
     const { ann, commit, outcomeOf } = await start();
     await commit("insert into comments values ('c', 7)");

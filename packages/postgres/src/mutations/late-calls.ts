@@ -2,7 +2,7 @@
  * Finds what a call that may have waited would show, so that the room server can refuse it if a key that it names has gone to
  * a new row meanwhile (admission/outside-reuses.ts of the rooms).
  */
-import type { ReuseCheck, ShownValue, WrittenValue } from '@odradek/rooms/bridges';
+import type { ReuseCheck, WrittenValue } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
@@ -114,8 +114,11 @@ async function valuesOf(sql: Queryable, check: ReuseCheck, noted: Noted): Promis
   return places.map((it) => ({ ...it, isOfTable: true }));
 }
 
-/** A row that the call has given another room or key also comes with its former place, since that is what the call has named. */
-const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<ShownValue[]> =>
+/**
+ * A row that the call has given another room or key also comes with its former place, since that is what the call has named.
+ * A deleted row comes without a value.
+ */
+const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<WrittenValue[]> =>
   select(
     sql,
     `with present as materialized (
@@ -132,7 +135,12 @@ const changedValues = (sql: Queryable, { audience, ids }: Noted): Promise<ShownV
      where not exists (
        select from present
        where present.id = it.id and present.room = former.room collate "C" and present.key = former.key collate "C"
-     )`,
+     )
+     union all
+     select room collate "default", topic, key collate "default", null, version, true
+     from odradek.shown join odradek.audiences on audiences.id = audience
+     where audience = $1 and shown.id = any($2::text[]) and key is not null
+       and shown.id not in (select id collate "C" from present where id is not null)`,
     [audience, ids],
   );
 
@@ -140,11 +148,11 @@ const publishedValues = (
   sql: Queryable,
   tables: readonly string[],
   after: string,
-): Promise<(ShownValue & { readonly number: string })[]> =>
+): Promise<(WrittenValue & { readonly number: string })[]> =>
   select(
     sql,
     `select id::text as number, room, topic, key, value, version, false as "isOfTable" from odradek.changes
-     where transaction = pg_current_xact_id() and id > $1::bigint and value is not null and ${isIn('topic', 'key', tables)}
+     where transaction = pg_current_xact_id() and id > $1::bigint and ${isIn('topic', 'key', tables)}
      order by id limit ${ROWS_AT_ONCE}`,
     [after],
   );

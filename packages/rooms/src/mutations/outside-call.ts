@@ -52,7 +52,7 @@ export interface Confinement {
   whyExceeded(values: readonly ShownValue[]): Promise<string | undefined>;
 }
 
-/** The value is null if the database cannot evaluate it. That is only allowed for a row that has no parent. */
+/** The value is null for a deletion, or if the database cannot evaluate it. The latter is only allowed for a row that has no parent. */
 export type WrittenValue = Omit<ShownValue, 'value'> & { readonly value: string | null };
 
 /** Lets a database find out before a commit whether a key that a page's call names has gone to a new row since the call was made. */

@@ -34,6 +34,14 @@ const rename = mutation('rename', {
   },
 });
 const open = mutation('open', { topic: tasks, run: (tx) => tx.set(PUBLIC.key, PUBLIC.value) });
+const reopen = mutation('reopen', {
+  topic: tasks,
+  async run(tx) {
+    await tx.delete(PUBLIC.key);
+    await tx.set(PUBLIC.key, PUBLIC.value);
+  },
+});
+const remove = mutation('remove', { topic: tasks, run: (tx) => tx.delete(PUBLIC.key) });
 /** The answer of the rule for the note `slow`. */
 let slowRule: Promise<boolean>;
 const app = defineApp({
@@ -48,7 +56,7 @@ const app = defineApp({
         notes: (_, { key }) => key !== 'slow' || slowRule,
         replies: () => true,
       },
-      mutations: [annotate, rename, open],
+      mutations: [annotate, rename, open, reopen, remove],
       view: {
         tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
         notes: childOf(tasks, 'of'),
@@ -527,6 +535,64 @@ it('stores the child of a tab that has just connected to a store from a compacte
   stage.samsPage.setOffline(false);
   await stage.settle(stage.sam.publish(notes, NOTE));
   expect(await stage.comeBack()).toEqual(STORED);
+});
+
+describe.each(['pending', 'lost'])(
+  'a %s child, if one mutation deletes and creates its parent',
+  (state) => {
+    it.each([
+      ['at once', (_: Stage, reuse: () => Promise<void>) => reuse()],
+      [
+        'before a rebuild',
+        (stage: Stage, reuse: () => Promise<void>) => reuse().then(() => loseStore(stage)),
+      ],
+      ['on a server of 0.3.0', withEarlierServer],
+    ])('is refused %s', async (_, around) => {
+      const stage = await start();
+      await withhold(state, stage, () => stage.sam.publish(notes, NOTE));
+      await around(stage, async () => {
+        await stage.settle(stage.ann.mutate(reopen));
+        await stage.settle(stage.ann.update(tasks, 'a', { title: 'later' }));
+      });
+      expect(await stage.comeBack()).toEqual(REFUSED);
+    });
+  },
+);
+
+it('stores a pending child behind its own mutation that deletes and creates the parent', async () => {
+  const stage = await start();
+  await withhold('pending', stage, async () => {
+    await stage.sam.mutate(reopen);
+    await stage.sam.publish(notes, NOTE);
+  });
+  expect(await stage.comeBack()).toEqual(STORED);
+});
+
+describe.each([
+  ['write', ({ sam }: Stage) => sam.publish(tasks, DELETED)],
+  ['call', ({ sam }: Stage) => sam.mutate(remove)],
+])('a pending deletion by a %s', (_, deletion) => {
+  async function outcomeOf(stage: Stage) {
+    const { refusals, pending } = await stage.comeBack();
+    const rows = await stage.world.result(stage.server().room('firm').read(tasks));
+    return { refusals, pending, hasRow: rows.some(({ key }) => key === 'a') };
+  }
+
+  it('spares a new row with the key, which resend() deletes', async () => {
+    const stage = await start();
+    await withhold('pending', stage, () => deletion(stage));
+    await stage.reuseKey();
+    expect(await outcomeOf(stage)).toEqual({ refusals: ['Superseded'], pending: 0, hasRow: true });
+    await stage.settle(stage.refused.pop()!.resend());
+    expect(await outcomeOf(stage)).toEqual({ refusals: [], pending: 0, hasRow: false });
+  });
+
+  it('deletes a row that has only changed', async () => {
+    const stage = await start();
+    await withhold('pending', stage, () => deletion(stage));
+    await stage.settle(stage.ann.publish(tasks, PUBLIC));
+    expect(await outcomeOf(stage)).toEqual({ refusals: [], pending: 0, hasRow: false });
+  });
 });
 
 describe('a pending child of a tab that has shown no row', () => {

@@ -13,6 +13,7 @@ import type { Candidate } from './gate.ts';
 import { meetsSeenRows, type Based } from './lost-basis.ts';
 import { endWait, waitForLostWrite } from './lost-waits.ts';
 import type { Prover } from './proofs.ts';
+import { whyRowReplaced, type Sender as LateSender } from './replaced-rows.ts';
 import { openBasis, sealBasis } from './sealed-basis.ts';
 import { ORIGIN_UNREADABLE, hasProof, seenBy } from './seen-basis.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -32,7 +33,7 @@ const SEEN_LOST: Refused = {
 };
 
 export interface Deletion extends Pick<Based, 'partition' | 'plan' | 'proofCount' | 'onUndone'> {
-  readonly sender: Sender & Prover;
+  readonly sender: Sender & Prover & LateSender;
   readonly write: SentWrite & Candidate;
   readonly row: LogRecord | undefined;
 }
@@ -46,7 +47,7 @@ export async function authorizeDeletion(it: Deletion): Promise<Accepted | Refuse
   const verdict = await authorizeWrite(sender, plan, write, row);
   if (row !== undefined && 'headers' in verdict && verdict.mark === undefined) {
     endWait(sender, it.partition, write);
-    return withProof(it, verdict, row);
+    return (await whyOtherRow(it, row)) ?? withProof(it, verdict, row);
   }
   if (row !== undefined && (await isVisible(sender, write, row))) return verdict;
   if (write.acceptedMs === undefined) {
@@ -67,6 +68,24 @@ export async function isVisible(
   if (!services.app.rulesOf(room)?.view?.size) return true;
   const view = viewOf(services, await sender.user(), room, topic, tableOfKey(key));
   return view === undefined || Boolean(view(row));
+}
+
+/** A pending deletion must not remove a new row that has taken its key. A lost one goes by the row's time (lost-writes.ts). */
+async function whyOtherRow(
+  { sender, partition, write }: Deletion,
+  row: LogRecord,
+): Promise<Refused | undefined> {
+  if (write.acceptedMs !== undefined) return undefined;
+  const seen = seenBy(write);
+  const touched = { written: [], rows: [], ancestors: new Set<string>(), isGuarded: true };
+  return whyRowReplaced(
+    sender,
+    partition,
+    write,
+    seen === 'unreadable' ? undefined : seen,
+    touched,
+    [row],
+  );
 }
 
 function basisOfDeletion(row: LogRecord): Basis {

@@ -113,6 +113,9 @@ export async function onItsBasis(it: Based, verdict: Verdict): Promise<Verdict> 
   const keys = [...[...touched.rows, ...written].map(({ key }) => key!), ...touched.ancestors];
   const shown = seen === 'unreadable' ? undefined : seen;
   const changed = isWholeRow(write, verdict) ? [] : changedRowsOf(place, touched);
+  // A lost call has been compared with the times of its rows (lost-writes.ts).
+  if (write.acceptedMs === undefined)
+    changed.push(...(await deletedRowsOf(place, partition, touched)));
   const failure =
     (await whyPremiseFailed(sender, partition, write, keys)) ??
     (await whyRowReplaced(sender, partition, write, shown, touched, changed));
@@ -174,6 +177,23 @@ const isSame = (one: Uint8Array, other: Uint8Array): boolean =>
 function changedRowsOf(place: Place, { written, rows }: Touched): LogRecord[] {
   const keys = new Set(written.filter(({ value }) => value !== null).map(({ key }) => key));
   return rows.filter(({ key }) => keys.has(key!) && isGuardedRow(place, key!));
+}
+
+/** The guarded rows that a call deletes, also without reading them. */
+async function deletedRowsOf(
+  place: Place,
+  partition: FollowedPartition,
+  { written, rows }: Touched,
+): Promise<LogRecord[]> {
+  const keys = written.filter(({ key, value }) => value === null && isGuardedRow(place, key));
+  if (keys.length === 0) return [];
+  const read = new Map(rows.map((row) => [row.key, row]));
+  const deleted: LogRecord[] = [];
+  for (const { key } of keys) {
+    const row = read.get(key) ?? (await partition.row(place.room, key));
+    if (row?.value) deleted.push(row);
+  }
+  return deleted;
 }
 
 /** An earlier call could make public what a later write has put into a private row. */

@@ -26,7 +26,7 @@ const PARENT_REPLACED: Refused = {
 const ROW_REPLACED: Refused = {
   errorName: 'Superseded',
   reason:
-    'the row has been deleted, and a new row has its key: other users might see this change if it is made to that row',
+    'the row has been deleted, and a new row has its key: this write would change or delete that row',
 };
 
 const MAYBE_REPLACED: Refused = {
@@ -78,7 +78,7 @@ type Fate = 'kept' | 'replaced' | 'unknown';
 
 /**
  * For a write whose basis is present. `seen` is what the tab of a pending write had shown.
- * `changed` has the guarded rows from which the write takes a part of their next versions.
+ * `changed` has the guarded rows that the write deletes, or from which it takes a part of their next versions.
  */
 export async function whyRowReplaced(
   sender: Sender,

@@ -2,6 +2,7 @@
 import type { HeaderInput, RecordInput, RecordWithTexts } from '@odradek/protocol';
 import { utf8Decode, utf8Encode } from '@odradek/protocol/core';
 import {
+  ANEW_HEADER,
   AUTHOR_HEADER,
   FIRST_OFFSET_HEADER,
   PROOF_HEADER,
@@ -107,6 +108,8 @@ function parseProducer(text: string): StreamProducer | undefined {
 export interface GroupNotes {
   /** Whether the next record has to be shown together with this one. */
   hasMore?: boolean;
+  /** Whether it has `ANEW_HEADER`. */
+  isAnew?: boolean;
   /** JSON. */
   result?: string;
   /** The value of `TABLE_HEADER`. */
@@ -240,6 +243,7 @@ export class LogRecord implements RoomRecord {
       else if (name === PRODUCER_HEADER)
         this.producer = parseProducer(value ? utf8Decode(value) : '');
       else if (name === MORE_HEADER) (this.group ??= {}).hasMore = true;
+      else if (name === ANEW_HEADER) (this.group ??= {}).isAnew = true;
       else if (name === RESULT_HEADER && value) (this.group ??= {}).result = utf8Decode(value);
       else if (name === SOURCE_HEADER && value)
         (this.group ??= {}).source = parseSource(utf8Decode(value));

@@ -90,6 +90,7 @@ async function searchLog(
   earlier: readonly number[],
   isAllListed: boolean,
 ): Promise<Lineage> {
+  if (row.group?.isAnew) return { type: 'reused', deletion: row, first: row };
   /** The earliest version so far, unless the log has lost it. */
   let first: LogRecord | undefined = row;
   let isWhole = isAllListed;
@@ -108,6 +109,7 @@ async function searchLog(
       if (record.room !== row.room || record.key !== row.key || record.mark !== undefined) continue;
       if (record.value === null) return { type: 'reused', deletion: record, first };
       if (isAtOrBefore(record, point)) return KEPT;
+      if (record.group?.isAnew) return { type: 'reused', deletion: record, first: record };
       first = record;
     }
   }

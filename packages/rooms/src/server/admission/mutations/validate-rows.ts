@@ -5,9 +5,10 @@ import { utf8Length } from '@odradek/protocol/core';
 import { tableOf } from '../../../app/tables.ts';
 import type { Drafted } from '../../../mutations/draft.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
-import type { GroupMember } from '../../log/writes/record-group.ts';
+import { ANEW, type GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { FOLLOWS_TABLE } from '../../log/followed-rows.ts';
+import { isGuardedRow } from '../basis.ts';
 import { isNewer, validate, type Origin } from '../gate.ts';
 import { isJson, refused } from '../validate-form.ts';
 import { WRITERS } from '../writers.ts';
@@ -15,7 +16,7 @@ import { withUnknownFieldsOf } from './keep-unknown-rows.ts';
 import { ReadNumbers } from './read-numbers.ts';
 import type { ReadRows } from './read-rows.ts';
 
-export interface ChangedRow extends Pick<GroupMember, 'value' | 'version'> {
+export interface ChangedRow extends Pick<GroupMember, 'value' | 'version' | 'note'> {
   readonly key: string;
 }
 
@@ -32,6 +33,7 @@ export async function validateRows(
   const rows: ChangedRow[] = [];
   const views = app.rulesOf(room)?.view;
   const numbers = new ReadNumbers(read.rows());
+  const place = { services: origin.services, room, topic };
   let bytes = 0;
   for (const [key, written] of changes) {
     if (followedRows.mayExist && followedRows.has(topic, await read.get(key))) return FOLLOWS_TABLE;
@@ -65,7 +67,10 @@ export async function validateRows(
         describeExcess(subject, bytes, 'limits.recordBytes', limits.recordBytes),
       );
     }
-    rows.push({ key, value: content.value, version: versionOf(content) });
+    const row: ChangedRow = { key, value: content.value, version: versionOf(content) };
+    // One record stands for the deletion and the new row, and a late write must not take it for a change (replaced-rows.ts).
+    const mayBeAnew = removed === 'row' && row.value !== null && isGuardedRow(place, key);
+    rows.push(mayBeAnew && (await read.get(key))?.value ? { ...row, note: ANEW } : row);
   }
   return rows;
 }

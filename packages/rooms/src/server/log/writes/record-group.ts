@@ -2,6 +2,7 @@
 import { withVersion } from '@odradek/client/versions';
 import type { HeaderInput } from '@odradek/protocol';
 import {
+  ANEW_HEADER,
   AUTHOR_HEADER,
   MORE_HEADER,
   RESTORED_HEADER,
@@ -33,6 +34,7 @@ export interface GroupCall {
 }
 
 export const MORE: HeaderInput = { key: MORE_HEADER, value: null };
+export const ANEW: HeaderInput = { key: ANEW_HEADER, value: null };
 
 /** A call that has changed nothing leaves a mark. `last` is added to the headers of the last record. */
 export function recordsOfGroup(
