@@ -1,4 +1,4 @@
-/** Commit 13448556 is the first to note reused keys in the store of rooms, 66666746 to note their deletions, and 56ba0519 to say how far these notes go (reused-keys/make.mjs). */
+/** Commit 13448556 is the first to note reused keys in the store of rooms, 66666746 to note their deletions, 56ba0519 to say how far these notes go, and d212a433 to mark a reuse within a mutation (reused-keys/make.mjs). */
 import { expect, it } from 'vitest';
 import { startBroker } from '../../packages/node/src/entries/broker.ts';
 import { fileStorage } from '../../packages/node/src/entries/storage.ts';
@@ -11,7 +11,7 @@ import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 type Data = Record<'server' | 'device', StoredFiles>;
 
-it.each(['13448556', '66666746', '56ba0519'])(
+it.each(['13448556', '66666746', '56ba0519', 'd212a433'])(
   "a pending child is refused if a store of %s has noted the reuse of its parent's key",
   async (commit) => {
     const { app, notes } = appOf(product);

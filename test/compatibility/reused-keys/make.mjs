@@ -8,7 +8,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { takeFiles } from '../earlier-version.mjs';
 
-export async function makeReusedKeys(writeProgram) {
+export async function makeReusedKeys(writeProgram, isInOneMutation = false) {
   const { appOf, fileStorage, openRooms, product, startBroker } = await import(
     await writeProgram(`
       export * from ${JSON.stringify(fileURLToPath(new URL('app.ts', import.meta.url)))};
@@ -20,7 +20,7 @@ export async function makeReusedKeys(writeProgram) {
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'server-'));
   const folder = await mkdtemp(join(tmpdir(), 'device-'));
-  const { app, tasks, notes } = appOf(product);
+  const { app, tasks, notes, reopen } = appOf(product);
   const broker = await startBroker({ app, port: 0, dataDir });
   const publish = (value, author) =>
     broker.room('team').publish(tasks, { key: 'a', value, author });
@@ -45,8 +45,11 @@ export async function makeReusedKeys(writeProgram) {
   const rooms = await showTasks({ credentials: () => Promise.reject(new Error('no network')) });
   await rooms.room('team').publish(notes, { key: 'note', value: { of: 'a' } });
   await rooms.close();
-  await publish(null, 'ann');
-  await publish('second', 'cat');
+  if (isInOneMutation) await broker.room('team').mutate(reopen, undefined, { user: { id: 'cat' } });
+  else {
+    await publish(null, 'ann');
+    await publish('second', 'cat');
+  }
   await broker.stop();
   site.close();
   return { device: await takeFiles(folder), server: await takeFiles(dataDir) };
