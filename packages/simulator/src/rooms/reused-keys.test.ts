@@ -559,6 +559,16 @@ describe.each(['pending', 'lost'])(
   },
 );
 
+it('refuses a pending child after a rebuild if the author of such a mutation was erased', async () => {
+  const stage = await start();
+  await withhold('pending', stage, () => stage.sam.publish(notes, NOTE));
+  await stage.settle(stage.cat.mutate(reopen));
+  await stage.settle(stage.server().eraseAuthor('cat', { rows: { tasks: 'keep' } }));
+  await stage.world.wait(SOON_MS);
+  await loseStore(stage);
+  expect(await stage.comeBack()).toEqual(REFUSED);
+});
+
 it('stores a pending child behind its own mutation that deletes and creates the parent', async () => {
   const stage = await start();
   await withhold('pending', stage, async () => {
@@ -593,6 +603,18 @@ describe.each([
     await stage.settle(stage.ann.publish(tasks, PUBLIC));
     expect(await outcomeOf(stage)).toEqual({ refusals: [], pending: 0, hasRow: false });
   });
+});
+
+it('lets a pending deletion remove what its page has published over a new row', async () => {
+  const stage = await start();
+  await withhold('pending', stage, async () => {
+    await stage.sam.publish(tasks, PRIVATE);
+    await stage.sam.publish(tasks, DELETED);
+  });
+  await stage.reuseKey();
+  expect(await stage.comeBack()).toMatchObject({ refusals: [], pending: 0 });
+  const rows = await stage.world.result(stage.server().room('firm').read(tasks));
+  expect(rows.map(({ key }) => key)).toEqual(['b']);
 });
 
 describe('a pending child of a tab that has shown no row', () => {

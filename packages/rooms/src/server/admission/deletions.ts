@@ -75,7 +75,8 @@ async function whyOtherRow(
   { sender, partition, write }: Deletion,
   row: LogRecord,
 ): Promise<Refused | undefined> {
-  if (write.acceptedMs !== undefined) return undefined;
+  // An earlier `publish` of the same page may have replaced the new row already.
+  if (write.acceptedMs !== undefined || row.writer === sender.writer.key) return undefined;
   const seen = seenBy(write);
   const touched = { written: [], rows: [], ancestors: new Set<string>(), isGuarded: true };
   return whyRowReplaced(

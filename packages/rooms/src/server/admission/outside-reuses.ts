@@ -10,11 +10,12 @@ import { tableOfRecord } from '../../app/tables.ts';
 import type { ReuseCheck, WrittenValue } from '../../mutations/outside-call.ts';
 import { problemOfRoom } from '../../records/keys.ts';
 import type { LogRecord } from '../log/log-record.ts';
+import type { Point } from '../log/row-lineage.ts';
 import type { Refused } from '../log/writes/write.ts';
 import { atRoom, type Call } from '../peers/calls/api.ts';
 import type { Services } from '../services.ts';
 import { isGuardedRow, touchedBy, type WrittenRow } from './basis.ts';
-import { whyRowReplaced, type Sender } from './replaced-rows.ts';
+import { whyRowReplaced, type Estimate, type Sender } from './replaced-rows.ts';
 import { seenBy, shownBy } from './seen-basis.ts';
 import { validateChange } from './validate-change.ts';
 import type { SentWrite } from './validate-form.ts';
@@ -34,9 +35,14 @@ interface LaneValues {
   readonly values: WrittenValue[];
 }
 
-/** A call names no offsets of another room or topic, so the time decides there. */
-interface OtherLane extends LaneValues, Pick<Sender, 'author' | 'hasWaited'> {
-  readonly madeMs: number;
+/** As in `Sender`, but only with times, because a call names no offsets of another room or topic. */
+interface CallAge extends Pick<Sender, 'madeMs' | 'hasWaited'> {
+  readonly estimate?: Estimate;
+}
+
+interface OtherLane extends LaneValues {
+  readonly author: string;
+  readonly age: CallAge;
 }
 
 const questions = /*@__PURE__*/ new WeakMap<Services, Call<OtherLane, Refused | undefined>>();
@@ -44,16 +50,17 @@ const guardedTables = /*@__PURE__*/ new WeakMap<App, readonly string[]>();
 
 /** Must be called before the server is ready, so that its peers can ask it. */
 export function answerAboutReuses(services: Services): void {
-  const answer = ({
-    author,
-    madeMs,
-    hasWaited,
-    ...lane
-  }: OtherLane): Promise<Refused | undefined> =>
+  const answer = ({ author, age, ...lane }: OtherLane): Promise<Refused | undefined> =>
     whyReplacedIn(
       services,
       lane,
-      { author, madeMs, hasWaited, mayHaveWaited: true, offsetAtArrival: undefined },
+      {
+        ...age,
+        author,
+        mayHaveWaited: true,
+        offsetAtArrival: undefined,
+        estimateIn: () => age.estimate,
+      },
       {
         ...{ room: lane.room, topic: lane.topic, sequence: 0, key: null, value: null, headers: [] },
         ...{ call: undefined, target: undefined, acceptedMs: undefined },
@@ -79,7 +86,7 @@ export function reuseCheckOf(
 ): ReuseCheck | undefined {
   const tables = guardedTablesOf(services.app);
   if (tables.length === 0 || write.acceptedMs !== undefined) return undefined;
-  const { author, mayHaveWaited, hasWaited, arrivedMs = 0 } = sender;
+  const { author, mayHaveWaited, arrivedMs = 0 } = sender;
   return {
     tables,
     isLate: () => mayHaveWaited ?? Math.abs(services.clock.wallTimeMs() - arrivedMs) > PROMPT_MS,
@@ -89,12 +96,12 @@ export function reuseCheckOf(
       return table ? ancestryOf(app, app.rulesOf(room)?.view, table.name) !== undefined : false;
     },
     async refusalOf(values) {
-      const madeMs = (mayHaveWaited && (await madeMsOf(services, sender, write))) ?? arrivedMs;
+      const age = await ageOf(services, sender, write);
       for (const lane of guardedLanesOf(services, values)) {
         const refusal =
           lane.room === write.room && lane.topic === write.topic
             ? await whyReplacedIn(services, lane, sender, write)
-            : await questions.get(services)!({ ...lane, author, madeMs, hasWaited });
+            : await questions.get(services)!({ ...lane, author, age });
         if (refusal !== undefined) return refusal;
       }
       return undefined;
@@ -102,19 +109,19 @@ export function reuseCheckOf(
   };
 }
 
-/** How late the knowledge of a call is that may have waited for a connection. Undefined if it was made when it arrived. */
-async function madeMsOf(
-  { logs }: Services,
-  sender: Sender,
-  write: SentWrite,
-): Promise<number | undefined> {
+async function ageOf({ logs }: Services, sender: CallArrival, write: SentWrite): Promise<CallAge> {
+  const { mayHaveWaited, hasWaited, arrivedMs = 0, madeMs = arrivedMs } = sender;
+  if (!mayHaveWaited) return { madeMs: arrivedMs };
   const { boundMs } = shownBy(write);
-  if (boundMs !== undefined) return boundMs;
+  if (boundMs !== undefined) return { madeMs: boundMs, hasWaited };
   const { partition } = logs.of(write.topic, write.room);
-  const point = await partition.ask((store) => sender.estimateIn?.(store)?.earliest);
-  if (point === undefined) return sender.madeMs;
-  if ('atMs' in point) return point.atMs;
-  return (await partition.recordAt(point.offset))?.timestampMs ?? 0;
+  const estimate = await partition.ask((store) => sender.estimateIn?.(store));
+  if (estimate === undefined) return { madeMs, hasWaited };
+  const timeOf = async (point: Point): Promise<number | undefined> =>
+    'atMs' in point ? point.atMs : (await partition.recordAt(point.offset))?.timestampMs;
+  const earliest = { atMs: (await timeOf(estimate.earliest)) ?? 0 };
+  const likely = { atMs: (await timeOf(estimate.likely)) ?? arrivedMs };
+  return { madeMs, estimate: { earliest, likely } };
 }
 
 function guardedLanesOf(services: Services, values: readonly WrittenValue[]): Iterable<LaneValues> {

@@ -285,6 +285,8 @@ export function applyVersion(
     row.authors.delete(erased);
     if (rewrite.action === 'replace' && row.isCopied) purged.set(key, offset);
   }
+  // It also stands for a deletion, which must not leave the log without the versions in front of it (log/row-lineage.ts).
+  if (author === erased && record.group?.isAnew) purged.set(key, offset);
   row.isCopied ||= author !== erased && row.authors.has(erased);
   row.authors.set(author, offset);
   return row;

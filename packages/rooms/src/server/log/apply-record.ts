@@ -57,7 +57,7 @@ export function applyRecord(store: PartitionStore, record: LogRecord, hasRows: b
         rememberDeletedEvent(state.writes, record);
       if (record.value !== null && replaced?.isTombstone)
         noteReuse(state.writes, record, replaced.offset);
-      else if (record.group?.isAnew) noteReuse(state.writes, record, offset);
+      else if (replaced && record.group?.isAnew) noteReuse(state.writes, record, offset);
       if (state.files) applyFiles(state, record, replaced?.offset);
       addContent(state, record);
     }

@@ -20,7 +20,11 @@ export const isResendable = ({ writer, author }: LogRecord): boolean =>
 export function versionNameOf(row: LogRecord): string {
   if (isResendable(row)) return JSON.stringify([row.key, row.writer, row.sequence]);
   const isKept = row.author === null && row.acceptedMs < row.timestampMs;
-  return JSON.stringify(isKept ? [row.key, row.acceptedMs] : [row.offset, row.timestampMs]);
+  return JSON.stringify(
+    isKept
+      ? [row.key, row.acceptedMs, row.value && bytesToHex(sha256(row.value))]
+      : [row.offset, row.timestampMs],
+  );
 }
 
 export const tagOf = (row: LogRecord): string =>

@@ -69,8 +69,8 @@ export async function validateRows(
     }
     const row: ChangedRow = { key, value: content.value, version: versionOf(content) };
     // One record stands for the deletion and the new row, and a late write must not take it for a change (replaced-rows.ts).
-    const mayBeAnew = removed === 'row' && row.value !== null && isGuardedRow(place, key);
-    rows.push(mayBeAnew && (await read.get(key))?.value ? { ...row, note: ANEW } : row);
+    const isAnew = removed === 'row' && row.value !== null && isGuardedRow(place, key);
+    rows.push(isAnew ? { ...row, note: ANEW } : row);
   }
   return rows;
 }
