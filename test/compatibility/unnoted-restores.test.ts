@@ -1,7 +1,7 @@
 /** Opens what servers have stored about a restore of which nothing has told them (unnoted-restores/make.mjs). */
 import { Consumer, Producer } from '@odradek/client';
 import * as product from '@odradek/rooms';
-import { hasResentWrites, type StorageKey } from '@odradek/rooms/client';
+import { hasResentWrites, type RefusedWrite, type StorageKey } from '@odradek/rooms/client';
 import { hostJobs } from '@odradek/simulator/testing';
 import {
   ClientPage,
@@ -32,6 +32,9 @@ interface Stored {
 const STATE = 'odradek.rooms.app.state';
 /** Longer than a write waits for a lost one. */
 const PATIENCE_MS = 70_000;
+const RESTORED = expect.stringContaining('as in a restore');
+/** A store from a compacted log cannot rule out a reused key. The server says so only if it has found no sign of a restore. */
+const KEY_IN_DOUBT = expect.stringContaining('has taken its key');
 
 const { app, tasks, plain, notes } = appOf(product);
 
@@ -73,8 +76,10 @@ async function open(name: string, served = app) {
     return page;
   }
 
+  const refused: RefusedWrite[] = [];
   return {
     world,
+    refused,
     stateRows,
     pageOf,
     /** Afterwards the server builds its store again. */
@@ -94,7 +99,10 @@ async function open(name: string, served = app) {
       page.client = client ?? page.client;
       const refusals: string[] = [];
       const front = page.front();
-      front.onRefused(({ errorName }) => refusals.push(errorName));
+      front.onRefused((write) => {
+        refusals.push(write.errorName);
+        refused.push(write);
+      });
       await page.lead();
       await world.wait(PATIENCE_MS);
       expect(page.received).toContain('welcome');
@@ -129,8 +137,9 @@ describe('an undone lane of edf17284', () => {
 
 describe('the landmarks of fb51220f', () => {
   it('refuse a pending write on a lost row', async () => {
-    const { visit, titleOf } = await open('landmarks-fb51220f');
+    const { visit, titleOf, refused } = await open('landmarks-fb51220f');
     expect((await visit('bob')).refusals).toEqual(['Superseded']);
+    expect(refused).toMatchObject([{ reason: RESTORED }]);
     expect(await titleOf(tasks, 'a')).toBe('4');
   });
 
@@ -142,10 +151,10 @@ describe('the landmarks of fb51220f', () => {
   });
 
   it('are all that tells of the restore of the private row', async () => {
-    const { visit, titleOf, deleteStateRows } = await open('landmarks-fb51220f');
+    const { visit, refused, deleteStateRows } = await open('landmarks-fb51220f');
     await deleteStateRows('\u0000landmarks/');
     await visit('bob');
-    expect(await titleOf(tasks, 'a')).toBe('secret');
+    expect(refused).toMatchObject([{ reason: KEY_IN_DOUBT }]);
   });
 });
 
@@ -153,17 +162,20 @@ describe('the notes of watches of 27a002f0', () => {
   const ROWS = '\u0000watches/tasks/0|';
 
   it('vouch for a position whose record compaction has removed', async () => {
-    const { visit, titleOf, stateRows } = await open('watches-27a002f0');
+    const { world, visit, titleOf, stateRows, refused } = await open('watches-27a002f0');
     // Only the note of a jump of the clock has a third number.
     expect([...(await stateRows(ROWS)).values()].map((it) => JSON.parse(it).length)).toContain(3);
-    expect((await visit('bob')).refusals).toEqual([]);
+    await visit('bob');
+    expect(refused).toMatchObject([{ reason: KEY_IN_DOUBT }]);
+    await world.result(refused[0]!.resend().then((it) => it.settled()));
     expect(await titleOf(tasks, 'a')).toBe('secret');
   });
 
   it('are all that vouches for it', async () => {
-    const { visit, titleOf, deleteStateRows } = await open('watches-27a002f0');
+    const { visit, titleOf, deleteStateRows, refused } = await open('watches-27a002f0');
     await deleteStateRows(ROWS);
     expect((await visit('bob')).refusals).toEqual(['Superseded']);
+    expect(refused).toMatchObject([{ reason: RESTORED }]);
     expect(await titleOf(tasks, 'a')).toBe('4');
   });
 });
