@@ -46,6 +46,7 @@ async function check(
     print,
     reopens: true,
     shrinks: only === undefined,
+    onFirstFailure: (text) => void (only ?? process.stdout.write(`Shrinking: ${text}\n`)),
   });
   if (failure !== undefined) expect.unreachable(failure.report);
 }

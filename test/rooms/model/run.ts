@@ -67,6 +67,8 @@ export const SHARED_ENTRIES: readonly string[] = [
 
 export interface RunOptions extends Pick<SiteOptions, 'seed' | 'print'> {
   readonly shrinks: boolean;
+  /** Gets the report before shrinking, which can take longer than a test may run. */
+  readonly onFirstFailure?: (report: string) => void;
   /** Whether the servers share the partitions, and have troubles. */
   readonly isShared?: boolean;
   /** With it the stores have faults. Without `newStorage` they are in memory. */
@@ -140,6 +142,7 @@ export async function runSeed(options: RunOptions): Promise<Failure | undefined>
         error instanceof Difference ? error.message : ((error as Error).stack ?? messageOf(error)),
         `Replay: ${isShared ? 'TEST_SHARED=1 ' : ''}${engine ? `TEST_ENGINE=${engine.name} ` : ''}TEST_SEED=${seed} TEST_STEPS=${run.ids.join()} npx vitest run --project system rooms/model/model`,
       ].join('\n');
+      if (failure === undefined) options.onFirstFailure?.(report);
       failure = { seed, steps: run.ids, report };
       throw error;
     } finally {

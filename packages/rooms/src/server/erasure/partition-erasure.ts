@@ -95,7 +95,7 @@ async function planOf(
 
 async function carryOut(
   services: Services,
-  { log, author, end, rooms, singles, newerAt }: Survey,
+  { log, author, end, rooms, singles, traces, newerAt }: Survey,
   rows: readonly RowPlan[],
 ): Promise<ErasedPartition> {
   await visitAt(log.partition, singles, (record) => eraseSingle(services, log, record));
@@ -119,6 +119,12 @@ async function carryOut(
       for (const mark of erasureMarks(before, purged))
         await services.serverWriter.append(log, { room, key: null, author }, mark);
     },
+    SMALL_WRITES_PER_STEP,
+  );
+  // These come last, because a reader must not find an event without the edit that it shows.
+  await inSteps(
+    traces,
+    ({ room, mark }) => services.serverWriter.append(log, { room, key: null, author: null }, mark),
     SMALL_WRITES_PER_STEP,
   );
   return {

@@ -3,12 +3,14 @@ import { Admin } from '@odradek/client';
 import type { App } from '../../app/rules.ts';
 import { joinName, tableOfKey } from '../../queries/tables.ts';
 import { changeIn, erasedBefore, erasedRows, ownerOf, rewriteIn } from '../log/change-marks.ts';
+import { purgeMark } from '../log/erased-events.ts';
 import type { FollowedPartition } from '../log/followed-partition.ts';
 import type { LogRecord } from '../log/log-record.ts';
 import type { VersionName } from '../log/lost-versions.ts';
 import { readOnward } from '../log/read-onward.ts';
 import { authorTagOf } from '../log/secret-hashes.ts';
 import type { RoomLog } from '../log/writes/appender.ts';
+import type { Accepted } from '../log/writes/write.ts';
 import type { Services } from '../services.ts';
 import type { AuthoredRow } from './api.ts';
 import { visitAt } from './steps.ts';
@@ -54,6 +56,8 @@ export interface Survey {
   newerAt: number | undefined;
   /** The offsets of the events and edits that no mark of the author can take. */
   readonly singles: Set<number>;
+  /** The edits by others of the author's events, which go with these. Each leaves a trace, or its page would take it for lost. */
+  readonly traces: { readonly room: string; readonly mark: Accepted }[];
   /** The events of others whose present text is an edit by the author. To undo it could bring back what a moderator has cut. */
   readonly edited: { readonly room: string; readonly offset: number }[];
 }
@@ -84,6 +88,7 @@ export async function surveyOf(
     hasResults: false,
     newerAt: undefined,
     singles: new Set(),
+    traces: [],
     edited: [],
   };
   const offsets = new Set<number>();
@@ -108,6 +113,8 @@ export async function surveyOf(
     else if (hasResult(record)) survey.hasResults = true;
     // A replica may have passed over an earlier mark that it did not know yet.
     else if (mark !== 'erased') return;
+    if (value !== null && record.author !== author && record.writer !== undefined)
+      survey.traces.push({ room, mark: purgeMark(record) });
     if (!rooms.has(room)) rooms.set(room, { keys: new Set(), rows: new Map(), purged: new Map() });
     const { keys, purged } = rooms.get(room)!;
     if (partition.hasRows && key && value !== null) keys.add(key);

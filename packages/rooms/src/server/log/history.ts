@@ -90,9 +90,10 @@ export const noteErasure = (logs: RoomLogs, topic: string, author: string): Prom
 
 async function fateOf(
   partition: FollowedPartition,
-  { room, writer }: Claim,
+  claim: Claim,
   [sequence, offset, acceptedMs]: Receipt,
-): Promise<'stored' | 'compacted' | 'lost'> {
+): Promise<'stored' | 'compacted' | 'erased' | 'lost'> {
+  const { room, writer } = claim;
   const isInLog = offset < partition.nextOffset;
   const found = await partition.ask((store) => store.writes.find(room, writer, sequence));
   if (typeof found === 'object') return 'stored';
@@ -101,6 +102,21 @@ async function fateOf(
   if (partition.knowsWriteAt(offset)) return 'lost';
   // The store was built after compaction or an erasure. What these have removed leaves a gap, and no other record.
   if ((await partition.readAll([offset])).some(({ mark }) => mark !== 'gap')) return 'lost';
+  if (!partition.hasRows) return (await mayBeErased(partition, claim, offset)) ? 'erased' : 'lost';
   const isOther = await partition.landmarks?.isOtherThan({ writer, sequence }, offset, acceptedMs);
   return isOther ? 'lost' : 'compacted';
 }
+
+/**
+ * Nothing compacts events, and only the deletion of its room or the erasure of its author takes a write without a trace
+ * (erased-events.ts). Without these, a gap at a write's offset was another record, which took that offset after a restore.
+ */
+const mayBeErased = (
+  partition: FollowedPartition,
+  { room, author }: Claim,
+  offset: number,
+): Promise<boolean> =>
+  partition.ask(
+    ({ rooms, events }) =>
+      Math.max(rooms.get(room).deletedAt, events.erasedAt(room, author)) > offset,
+  );
