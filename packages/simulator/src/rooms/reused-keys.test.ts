@@ -63,6 +63,13 @@ const app = defineApp({
         replies: childOf(notes, 'of'),
       },
     },
+    /** Its parents have no view of their own. */
+    club: {
+      read: () => true,
+      write: { tasks: () => true, notes: () => true },
+      mutations: [remove],
+      view: { notes: childOf(tasks, 'of') },
+    },
   },
 });
 
@@ -70,11 +77,11 @@ const REFUSED = { shownToCat: 0, refusals: ['Superseded'], pending: 0 };
 const STORED = { shownToCat: 1, refusals: [], pending: 0 };
 
 /** Ann has made a task that is hidden from Cat. Sam's tab shows it, unless `showsTasks` is false. */
-async function start({ showsTasks = true, showsNotes = true } = {}) {
+async function start({ showsTasks = true, showsNotes = true, roomName = 'firm' } = {}) {
   const world = await startBoard(app);
   const pages = ['ann', 'cat', 'sam'].map((name) => new ClientPage(world, name));
   const fronts = pages.map((page) => page.front());
-  const [ann, cat, sam] = fronts.map((front) => front.room('firm'));
+  const [ann, cat, sam] = fronts.map((front) => front.room(roomName));
   const front = fronts[2]!;
   const refused: RefusedWrite[] = [];
   front.onRefused((write) => refused.push(write));
@@ -110,7 +117,7 @@ async function start({ showsTasks = true, showsNotes = true } = {}) {
     async comeBack(child: typeof notes = notes) {
       pages[2]!.setOffline(false);
       await world.wait(SOON_MS);
-      const room = server().room('firm');
+      const room = server().room(roomName);
       const shown = await world.result(room.read(child, { user: { id: 'cat' } }));
       return {
         shownToCat: shown.length,
@@ -579,17 +586,22 @@ it('stores a pending child behind its own mutation that deletes and creates the 
 });
 
 describe.each([
-  ['write', ({ sam }: Stage) => sam.publish(tasks, DELETED)],
-  ['call', ({ sam }: Stage) => sam.mutate(remove)],
-])('a pending deletion by a %s', (_, deletion) => {
+  ['write', 'firm'],
+  ['call', 'firm'],
+  ['write', 'club'],
+  ['call', 'club'],
+])('a pending deletion by a %s in the %s', (kind, roomName) => {
+  const deletion = ({ sam }: Stage) =>
+    kind === 'call' ? sam.mutate(remove) : sam.publish(tasks, DELETED);
+
   async function outcomeOf(stage: Stage) {
     const { refusals, pending } = await stage.comeBack();
-    const rows = await stage.world.result(stage.server().room('firm').read(tasks));
+    const rows = await stage.world.result(stage.server().room(roomName).read(tasks));
     return { refusals, pending, hasRow: rows.some(({ key }) => key === 'a') };
   }
 
   it('spares a new row with the key, which resend() deletes', async () => {
-    const stage = await start();
+    const stage = await start({ roomName });
     await withhold('pending', stage, () => deletion(stage));
     await stage.reuseKey();
     expect(await outcomeOf(stage)).toEqual({ refusals: ['Superseded'], pending: 0, hasRow: true });
@@ -598,7 +610,7 @@ describe.each([
   });
 
   it('deletes a row that has only changed', async () => {
-    const stage = await start();
+    const stage = await start({ roomName });
     await withhold('pending', stage, () => deletion(stage));
     await stage.settle(stage.ann.publish(tasks, PUBLIC));
     expect(await outcomeOf(stage)).toEqual({ refusals: [], pending: 0, hasRow: false });

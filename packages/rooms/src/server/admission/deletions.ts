@@ -38,14 +38,21 @@ export interface Deletion extends Pick<Based, 'partition' | 'plan' | 'proofCount
   readonly row: LogRecord | undefined;
 }
 
-export const isDeletionUnderView = (plan: WritePlan, write: SentWrite): boolean =>
-  write.value === null && plan.hasView && plan.table?.keep === 'latest' && write.call === undefined;
+/** Whether the write deletes a row that a view reads: its own, or that of a child. */
+export const isGuardedDeletion = (plan: WritePlan, write: SentWrite): boolean =>
+  write.value === null &&
+  write.call === undefined &&
+  plan.table?.keep === 'latest' &&
+  (plan.hasView || plan.children.length > 0);
 
-/** For a write that `isDeletionUnderView`. Fails as `authorizeWrite` does. */
+/** For a write that `isGuardedDeletion`. Fails as `authorizeWrite` does. */
 export async function authorizeDeletion(it: Deletion): Promise<Accepted | Refused> {
   const { sender, plan, write, row } = it;
   const verdict = await authorizeWrite(sender, plan, write, row);
-  if (row !== undefined && 'headers' in verdict && verdict.mark === undefined) {
+  const deletesRow = row !== undefined && 'headers' in verdict && verdict.mark === undefined;
+  // Nothing can hide a parent without a view.
+  if (!plan.hasView) return (deletesRow ? await whyOtherRow(it, row) : undefined) ?? verdict;
+  if (deletesRow) {
     endWait(sender, it.partition, write);
     return (await whyOtherRow(it, row)) ?? withProof(it, verdict, row);
   }

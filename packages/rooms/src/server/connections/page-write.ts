@@ -10,7 +10,7 @@ import { authorizeCall } from '../admission/authorize-call.ts';
 import { authorizeChange, type ChangeSender } from '../admission/authorize-change.ts';
 import { authorizeWrite, findLeftOut } from '../admission/authorize-write.ts';
 import { splitOrigin } from '../admission/event-key-proofs.ts';
-import { authorizeDeletion, isDeletionUnderView } from '../admission/deletions.ts';
+import { authorizeDeletion, isGuardedDeletion } from '../admission/deletions.ts';
 import { hasBasis, onItsBasis, type Based } from '../admission/lost-basis.ts';
 import { claimOfResent, decideResent } from '../admission/lost-writes.ts';
 import {
@@ -387,7 +387,7 @@ export class PageWrite extends Write implements SentWrite, PageEntry<PageWrite>,
   }
 
   #authorize(row: LogRecord | undefined): MaybePromise<Accepted | CallVerdict> {
-    if (isDeletionUnderView(this.#plan, this)) return authorizeDeletion({ ...this.#sent(), row });
+    if (isGuardedDeletion(this.#plan, this)) return authorizeDeletion({ ...this.#sent(), row });
     return hasBasis(this.#plan, this, this.scope === 'outside')
       ? this.#authorizeOnBasis(row)
       : this.#authorizeAlone(row);
