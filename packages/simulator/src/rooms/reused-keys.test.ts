@@ -34,6 +34,15 @@ const rename = mutation('rename', {
   },
 });
 const open = mutation('open', { topic: tasks, run: (tx) => tx.set(PUBLIC.key, PUBLIC.value) });
+/** More than the proof of a call lists. */
+const MANY_KEYS = Array.from({ length: 10 }, (_, at) => `later${at}`);
+const openAfterMany = mutation('openAfterMany', {
+  topic: tasks,
+  async run(tx) {
+    for (const key of [...MANY_KEYS, PUBLIC.key]) await tx.get(key);
+    await tx.set(PUBLIC.key, PUBLIC.value);
+  },
+});
 const reopen = mutation('reopen', {
   topic: tasks,
   async run(tx) {
@@ -56,7 +65,7 @@ const app = defineApp({
         notes: (_, { key }) => key !== 'slow' || slowRule,
         replies: () => true,
       },
-      mutations: [annotate, rename, open, reopen, remove],
+      mutations: [annotate, rename, open, openAfterMany, reopen, remove],
       view: {
         tasks: ({ id }, { value }) => !value['isPrivate'] || id !== 'cat',
         notes: childOf(tasks, 'of'),
@@ -727,6 +736,21 @@ describe('an update by a page of 0.3.0', () => {
     expect(await update(page, 1, isRepeated)).toBe(outcome);
   });
 
+  it.each([
+    [false, 'written'],
+    [true, 'Superseded'],
+  ])(
+    'with a copy from after a reuse on a server of 0.3.0, if repeated is %s, is %s',
+    async (isRepeated, outcome) => {
+      const stage = await start();
+      await withEarlierServer(stage, stage.reuseKey);
+      const after = await copyTasks(stage);
+      const page = await connect(stage);
+      await page.follow('firm', 'tasks', { after });
+      expect(await update(page, 1, isRepeated)).toBe(outcome);
+    },
+  );
+
   it('without a copy is refused if the key was reused since its last write', async () => {
     const stage = await start();
     expect(await update(await connect(stage), 1)).toBe('written');
@@ -767,43 +791,51 @@ describe('an update by a page of 0.3.0', () => {
   });
 });
 
-describe.each(['write', 'call'])('a new row of a %s that is lost with the deletion', (kind) => {
-  /** Dan, who may write the former row too, returns first. */
-  async function startRestored(changesRow = false): Promise<Stage> {
-    const stage = await start();
-    const { world, ann, sam, annsPage, samsPage, settle } = stage;
-    const dansPage = new ClientPage(world, 'dan');
-    const dan = dansPage.front().room('firm');
-    await dansPage.lead();
-    const restore = await backUp(world);
-    await world.wait(SOON_MS);
-    samsPage.setOffline(true);
-    await world.result(sam.publish(notes, NOTE));
-    await settle(ann.publish(tasks, DELETED));
-    await settle(kind === 'call' ? dan.mutate(open) : dan.publish(tasks, PUBLIC));
-    if (changesRow) await settle(dan.publish(tasks, { key: 'a', value: { title: 'later' } }));
-    for (const page of [annsPage, dansPage]) page.setOffline(true);
-    await restore();
-    dansPage.setOffline(false);
-    await world.wait(SOON_MS);
-    return stage;
-  }
+describe.each(['write', 'call', 'long call'])(
+  'a new row of a %s that is lost with the deletion',
+  (kind) => {
+    /** Dan, who may write the former row too, returns first. */
+    async function startRestored(changesRow = false): Promise<Stage> {
+      const stage = await start();
+      const { world, ann, sam, annsPage, samsPage, settle } = stage;
+      const dansPage = new ClientPage(world, 'dan');
+      const dan = dansPage.front().room('firm');
+      await dansPage.lead();
+      for (const key of MANY_KEYS) await settle(ann.publish(tasks, { key, value: {} }));
+      const restore = await backUp(world);
+      await world.wait(SOON_MS);
+      samsPage.setOffline(true);
+      await world.result(sam.publish(notes, NOTE));
+      await settle(ann.publish(tasks, DELETED));
+      const call = kind === 'call' ? open : openAfterMany;
+      await settle(kind === 'write' ? dan.publish(tasks, PUBLIC) : dan.mutate(call));
+      if (changesRow) await settle(dan.publish(tasks, { key: 'a', value: { title: 'later' } }));
+      for (const page of [annsPage, dansPage]) page.setOffline(true);
+      await restore();
+      dansPage.setOffline(false);
+      await world.wait(SOON_MS);
+      return stage;
+    }
 
-  const valueOf = async ({ world, server }: Stage): Promise<Row | undefined> =>
-    (await world.result(server().room('firm').get(tasks, 'a')))?.value;
+    const valueOf = async ({ world, server }: Stage): Promise<Row | undefined> =>
+      (await world.result(server().room('firm').get(tasks, 'a')))?.value;
 
-  it('waits for the deletion, so that a late child is refused', async () => {
-    const stage = await startRestored();
-    stage.annsPage.setOffline(false);
-    await stage.world.wait(SOON_MS);
-    expect(await stage.comeBack()).toEqual(REFUSED);
-    expect(await valueOf(stage)).toEqual(PUBLIC.value);
-  });
+    it('waits for the deletion, so that a late child is refused', async () => {
+      const stage = await startRestored();
+      stage.annsPage.setOffline(false);
+      await stage.world.wait(SOON_MS);
+      expect(await stage.comeBack()).toEqual(REFUSED);
+      expect(await valueOf(stage)).toEqual(PUBLIC.value);
+    });
 
-  it.each([false, true])('leaves the former row alone; it has changed: %s', async (changesRow) => {
-    const stage = await startRestored(changesRow);
-    await stage.world.wait(PATIENCE_MS);
-    expect(await stage.comeBack()).toEqual({ shownToCat: 0, refusals: [], pending: 0 });
-    expect(await valueOf(stage)).toEqual(PRIVATE.value);
-  });
-});
+    it.each([false, true])(
+      'leaves the former row alone; it has changed: %s',
+      async (changesRow) => {
+        const stage = await startRestored(changesRow);
+        await stage.world.wait(PATIENCE_MS);
+        expect(await stage.comeBack()).toEqual({ shownToCat: 0, refusals: [], pending: 0 });
+        expect(await valueOf(stage)).toEqual(PRIVATE.value);
+      },
+    );
+  },
+);

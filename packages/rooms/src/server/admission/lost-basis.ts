@@ -219,9 +219,8 @@ async function presenceOf(
   const { rows, ancestors } = touched;
   const { room } = write;
   const acceptedMs = write.acceptedMs!;
-  const isSameResult =
-    first.written === now.written &&
-    !mayMeetFormerRow(first, changedRowsOf(place, touched), acceptedMs);
+  const mayTakeOver = mayMeetFormerRow(first, changedRowsOf(place, touched), acceptedMs);
+  const isSameResult = first.written === now.written && !mayTakeOver;
   if (!first.isGuarded || first.versions === now.versions) return 'present';
   // If the write leaves the same rows as then, only their ancestors can make a difference.
   const met = isSameResult ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
@@ -243,6 +242,8 @@ async function presenceOf(
   const oldest = first.hasMore ? first.listed.at(-1)! : undefined;
   // The versions that are not listed may be lost. Only the digest of all can show that they are back.
   if (oldest && !(await hasSurvived(partition, room, oldest, acceptedMs, false))) return 'awaited';
+  // Nor does the list show whether the write had met an older row, or had found its key free.
+  if (oldest && mayTakeOver) return 'awaited';
   // The write did not meet such a row then, so a lost write had deleted or changed it.
   const isOutdated = (row: LogRecord): boolean =>
     row.acceptedMs < acceptedMs && row.offset > (oldest?.offset ?? -1);

@@ -65,6 +65,8 @@ interface Knowledge {
   /** From where the log is searched if the store may lack a note. Undefined for a live write. */
   readonly searchedFrom: Point | undefined;
   readonly wasShown: boolean;
+  /** Whether the write may be from as early as `point`, although it is likely to be from `searchedFrom`. */
+  readonly mayBeOlder?: boolean;
 }
 
 interface Question {
@@ -124,13 +126,26 @@ async function fateOf(question: Question, row: LogRecord, mayCreate: boolean): P
     const wasLogEmpty = 'offset' in known && known.offset < 0;
     if (!wasLogEmpty && !(await hadReached(partition, deletedAt + 1, known))) return 'replaced';
   }
-  if (searchedFrom === undefined || isAtOrBefore(row, searchedFrom)) return 'kept';
+  const fate = searchedFrom ? await fateInLog(question, row, searchedFrom, mayCreate) : 'kept';
+  if (fate !== 'kept' || !changed.mayBeOlder) return fate;
+  // Any old row may have lost its first versions, so only a reuse that the log shows counts for the time before the estimate.
+  return (await fateInLog(question, row, point, mayCreate)) === 'replaced' ? 'replaced' : 'kept';
+}
+
+async function fateInLog(
+  question: Question,
+  row: LogRecord,
+  searchedFrom: Point,
+  mayCreate: boolean,
+): Promise<Fate> {
+  const { sender, partition } = question;
+  if (isAtOrBefore(row, searchedFrom)) return 'kept';
   const lineage = await lineageOf(partition, row, searchedFrom, (versions) =>
     sender.allowance?.take('work', versions / READS_PER_RECORD),
   );
   if (lineage.type === 'kept') return 'kept';
   if (lineage.type === 'unknown') return isOwnRow(question, lineage.first) ? 'kept' : 'unknown';
-  if (lineage.first?.author === author) return 'kept';
+  if (lineage.first?.author === sender.author) return 'kept';
   return mayCreate && isAtOrBefore(lineage.deletion, searchedFrom) ? 'kept' : 'replaced';
 }
 
@@ -153,8 +168,15 @@ function knowledgeOf(
     return { point: { atMs: acceptedMs }, searchedFrom: { atMs: acceptedMs }, wasShown: false };
   const { mayHaveWaited, offsetAtArrival, madeMs, hasWaited } = sender;
   const estimate = seen === undefined ? sender.estimateIn?.(store) : undefined;
-  if (estimate !== undefined)
-    return { point: estimate.earliest, searchedFrom: estimate.likely, wasShown: false };
+  if (estimate !== undefined) {
+    const { earliest, likely } = estimate;
+    return {
+      point: earliest,
+      searchedFrom: likely,
+      wasShown: false,
+      mayBeOlder: earliest !== likely,
+    };
+  }
   const shown = seen && shownOffsetOf(store, row, seen);
   // The position of a connected tab stays behind the changes that it does not show.
   const offset = shown ?? (mayHaveWaited && seen?.[0]);
