@@ -2,13 +2,14 @@
 import { Admin } from '@odradek/client';
 import type { RefusedWrite } from '@odradek/rooms/client';
 import { describe, expect, it } from 'vitest';
-import { whileStopped } from '../testing/backups.ts';
+import { backUp, whileStopped } from '../testing/backups.ts';
 import {
   PATIENCE_MS,
   SECRET,
   SECRETS,
   annotate,
   announce,
+  announceAfterMany,
   notes,
   plain,
   rename,
@@ -96,6 +97,44 @@ describe('a lost write on a row that a lost write has made private', () => {
     expect([await shownTo('ann'), await shownTo('cat')]).toEqual([
       expect.stringContaining(SECRET),
       '[]',
+    ]);
+  });
+});
+
+describe('a lost call that has read more rows than a proof lists', () => {
+  /** The backup has the rows that the proof lists, and an older one, whose deletion it lacks. */
+  async function startRestored() {
+    const stage = await start();
+    const { world, ann, bob, accepted } = stage;
+    for (const key of ['consent', ...Array.from({ length: 10 }, (_, n) => `other${n}`)])
+      await accepted(ann.room.publish(tasks, { key, value: {} }));
+    const restore = await backUp(world);
+    await accepted(ann.room.publish(tasks, { key: 'consent', value: null }));
+    await accepted(bob.room.mutate(announceAfterMany, SECRET));
+    for (const { page } of [ann, bob]) page.setOffline(true);
+    await restore();
+    return stage;
+  }
+
+  it('waits for the lost deletion of a row that it had found missing', async () => {
+    const { ann, bob, shownTo } = await startRestored();
+    await bob.comeBack();
+    expect(await shownTo('cat')).not.toContain(SECRET);
+    await ann.comeBack();
+    expect([await shownTo('cat'), bob.refusals()]).toEqual([
+      expect.stringContaining('10 others'),
+      [],
+    ]);
+  });
+
+  it('runs again with a row that was made since', async () => {
+    const { ann, bob, accepted, shownTo } = await startRestored();
+    await ann.comeBack();
+    await accepted(ann.room.publish(tasks, { key: 'other10', value: {} }));
+    await bob.comeBack();
+    expect([await shownTo('cat'), bob.refusals()]).toEqual([
+      expect.stringContaining('11 others'),
+      [],
     ]);
   });
 });

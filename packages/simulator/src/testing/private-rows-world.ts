@@ -49,6 +49,16 @@ export const renameAfterMany = mutation('renameAfterMany', {
     await tx.update('a', { title });
   },
 });
+/** The row `consent` allows it to publish the title. */
+export const announceAfterMany = mutation('announceAfterMany', {
+  ...options,
+  async run(tx, title) {
+    let count = 0;
+    for (let n = 0; n < 11; n++) if (await tx.get(`other${n}`)) count++;
+    const hasConsent = (await tx.get('consent')) !== undefined;
+    await tx.table(feed).set('a', { title: hasConsent ? title : `${count} others` });
+  },
+});
 
 export const share = mutation('share', {
   topic: tasks,
@@ -63,7 +73,7 @@ const app = defineApp({
     'team/:id': {
       read: allow,
       write: { tasks: allow, plain: allow, notes: allow, replies: allow },
-      mutations: [rename, annotate, announce, renameAfterMany, share],
+      mutations: [rename, annotate, announce, renameAfterMany, announceAfterMany, share],
       view: {
         tasks: ({ id }, { value }) => !value.isPrivate || id !== 'cat',
         notes: childOf(tasks, 'of'),

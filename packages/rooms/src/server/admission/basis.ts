@@ -104,7 +104,7 @@ export function basisOf(
         ...(row.value ? [row.value] : []),
       ]),
     ),
-    versions: digestOf([utf8Encode(rows.map(versionNameOf).sort().join())]),
+    versions: digestOfVersions(rows),
     listed: latest.map((row) => ({
       offset: row.offset,
       tag: tagOf(row),
@@ -115,6 +115,9 @@ export function basisOf(
     isGuarded,
   };
 }
+
+export const digestOfVersions = (rows: readonly LogRecord[]): string =>
+  digestOf([utf8Encode(rows.map(versionNameOf).sort().join())]);
 
 function digestOf(parts: readonly Uint8Array[]): string {
   const hash = sha256.create();

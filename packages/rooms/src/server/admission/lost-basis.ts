@@ -12,6 +12,7 @@ import { hasSurvived, standInOf } from '../log/surviving-versions.ts';
 import type { Accepted, Outcome, Prepared, Refused } from '../log/writes/write.ts';
 import {
   basisOf,
+  digestOfVersions,
   isGuardedRow,
   touchedBy,
   type Basis,
@@ -219,8 +220,9 @@ async function presenceOf(
   const { rows, ancestors } = touched;
   const { room } = write;
   const acceptedMs = write.acceptedMs!;
-  const mayTakeOver = mayMeetFormerRow(first, changedRowsOf(place, touched), acceptedMs);
-  const isSameResult = first.written === now.written && !mayTakeOver;
+  const isSameResult =
+    first.written === now.written &&
+    !mayMeetFormerRow(first, changedRowsOf(place, touched), acceptedMs);
   if (!first.isGuarded || first.versions === now.versions) return 'present';
   // If the write leaves the same rows as then, only their ancestors can make a difference.
   const met = isSameResult ? rows.filter(({ key }) => ancestors.has(key!)) : rows;
@@ -242,8 +244,9 @@ async function presenceOf(
   const oldest = first.hasMore ? first.listed.at(-1)! : undefined;
   // The versions that are not listed may be lost. Only the digest of all can show that they are back.
   if (oldest && !(await hasSurvived(partition, room, oldest, acceptedMs, false))) return 'awaited';
-  // Nor does the list show whether the write had met an older row, or had found its key free.
-  if (oldest && mayTakeOver) return 'awaited';
+  // Likewise, only the digest shows that no older row is back whose deletion is lost. It cannot if a row has changed since.
+  const earlier = rows.filter((row) => row.acceptedMs <= acceptedMs);
+  if (oldest && !isSameResult && digestOfVersions(earlier) !== first.versions) return 'awaited';
   // The write did not meet such a row then, so a lost write had deleted or changed it.
   const isOutdated = (row: LogRecord): boolean =>
     row.acceptedMs < acceptedMs && row.offset > (oldest?.offset ?? -1);
