@@ -113,6 +113,32 @@ it.each(['open', 'left', 'never opened'])(
   },
 );
 
+it.each([1, 250])(
+  'the text of %i deleted rows leaves, although new rows have their keys',
+  async (count) => {
+    const { world, onServer, open, texts, sent } = await start();
+    const restore = await backUp(world);
+    const { page, room, stored, reconnect } = await open('ann');
+    const keys = Array.from({ length: count }, (_, at) => `card${at}`);
+    for (const key of [...keys, 'unused'])
+      await sent(room.publish(cards, { key, value: '#deleted' }));
+    await sent(room.mutate(fill, { called: '#called' }));
+    page.setOffline(true);
+    for (const key of ['called', ...keys, 'unused']) {
+      await world.result(onServer().publish(cards, { key, value: null }));
+      if (key !== 'unused') await world.result(onServer().publish(cards, { key, value: 'new' }));
+    }
+    page.setOffline(false);
+    await sent(room.mutate(fill, { card0: '#later' }));
+    await reconnect();
+    expect(await stored()).toBe('#later');
+
+    await restore();
+    await reconnect();
+    expect([await texts(cards), page.errors]).toEqual(['#later', []]);
+  },
+);
+
 it.each(['author', 'editor'])(
   'what pages take back stays away if the %s returns first',
   async (first) => {

@@ -26,6 +26,9 @@ const TIME_MAX = 2 ** 48;
 /** No page's writer has such a key. */
 const reuseKeyOf = (...names: readonly (string | null)[]): string => `\n+${JSON.stringify(names)}`;
 
+/** Under it, the offset of each new row is a sequence, with that of the deletion in front of it. */
+const NEW_ROWS_KEY = '\n+[]';
+
 export function noteReuse(writes: RoomStore['writes'], row: LogRecord, deletedAt: number): void {
   const { room, key, author, offset } = row;
   const acceptedMs = Math.min(Math.max(Math.floor(row.acceptedMs), 0), TIME_MAX);
@@ -33,7 +36,16 @@ export function noteReuse(writes: RoomStore['writes'], row: LogRecord, deletedAt
   writes.add(room, reuseKeyOf(key), ACCEPTED_MS, acceptedMs);
   writes.add(room, reuseKeyOf(key), DELETED_AT, deletedAt);
   if (author !== null) writes.add(room, reuseKeyOf(key, author), OFFSET, offset);
+  if (deletedAt < offset) writes.add(room, NEW_ROWS_KEY, offset, deletedAt);
 }
+
+/** The offsets of the first `count` rows behind `after` that have replaced a tombstone, which the store then no longer lists. */
+export const newRowsAfter = (
+  { writes }: RoomStore,
+  room: string,
+  after: number,
+  count: number,
+): number[] => writes.following(room, NEW_ROWS_KEY, after, count).map(([offset]) => offset);
 
 /** Also if the room has been deleted since. */
 export const isKeyReused = ({ writes }: RoomStore, room: string, key: string): boolean =>

@@ -5,6 +5,7 @@ import { changeIn } from './change-marks.ts';
 import { currentEvent } from './current-events.ts';
 import type { FollowedPartition } from './followed-partition.ts';
 import type { LogRecord } from './log-record.ts';
+import { lastReuseOf, newRowsAfter } from './reused-keys.ts';
 
 /** One answer covers so many changes, and ends early after so many records or bytes. */
 export const CHANGES_MAX = 100;
@@ -47,16 +48,7 @@ export class TakenBack {
     // After a restore, other changes can have the offsets that the page has passed.
     if (after && (await this.#isInLog(after))) this.position = after;
     const range = { after: Math.max(from, this.position?.offset ?? passed), before: Infinity };
-    if (partition.hasRows) {
-      const options = { count: CHANGES_MAX, ofTombstones: true };
-      const { rows, isAll } = await partition.ask((it) => it.rows.between(room, range, options));
-      this.hasMore = !isAll;
-      for (const { record } of rows) {
-        await this.#ofRow(record.key!, record.offset);
-        if (this.#endsAt(record)) return;
-      }
-      return;
-    }
+    if (partition.hasRows) return this.#findDeleted(range.after);
     // Erased edits are not in the log, so a step can lack a position to go on from.
     for (const before = this.position; this.position === before;) {
       const offsets = await partition.ask(({ events }) => events.changes(room, range, CHANGES_MAX));
@@ -73,8 +65,39 @@ export class TakenBack {
     }
   }
 
+  /** A deletion is known by its tombstone, or by the new row that has taken its key. */
+  async #findDeleted(passed: number): Promise<void> {
+    const { room } = this.#question;
+    const options = { count: CHANGES_MAX, ofTombstones: true };
+    // Erased rows are not in the log, so a step can lack a position to go on from.
+    for (let after = passed, before = this.position; this.position === before;) {
+      const range = { after, before: Infinity };
+      const { rows, isAll, newRows } = await this.#partition.ask((store) => ({
+        ...store.rows.between(room, range, options),
+        newRows: newRowsAfter(store, room, range.after, CHANGES_MAX),
+      }));
+      const last = Math.min(
+        isAll ? Infinity : rows.at(-1)!.record.offset,
+        newRows[CHANGES_MAX - 1] ?? Infinity,
+      );
+      this.hasMore = last < Infinity;
+      const signs = rows.map(({ record }) => record);
+      for await (const [, row] of this.#read(newRows)) if (row !== undefined) signs.push(row);
+      for (const sign of signs.sort((one, other) => one.offset - other.offset)) {
+        if (sign.offset > last) break;
+        await this.#ofRow(sign.key!, sign.offset);
+        if (this.#endsAt(sign)) return;
+      }
+      if (!this.hasMore) return;
+      after = last;
+    }
+  }
+
   async #isInLog({ offset, timestampMs }: Position): Promise<boolean> {
     const { room } = this.#question;
+    const [newRow] = await this.#partition.ask((it) => newRowsAfter(it, room, offset - 1, 1));
+    if (newRow === offset)
+      return (await this.#partition.recordAt(offset))?.timestampMs === timestampMs;
     return this.#partition.ask(({ events, rows }) => {
       if (!this.#partition.hasRows) return events.has(room, offset, timestampMs);
       const range = { after: offset - 1, before: offset + 1 };
@@ -126,8 +149,8 @@ export class TakenBack {
     }
   }
 
-  async #ofRow(key: string, deletedAt: number): Promise<void> {
-    const offsets = (await this.#versionsOf(key)).filter((offset) => offset < deletedAt);
+  async #ofRow(key: string, before: number): Promise<void> {
+    const offsets = (await this.#versionsOf(key)).filter((offset) => offset < before);
     for await (const [offset, record] of this.#read(offsets)) {
       if (!this.#mayBeOwnText(record)) continue;
       if (record?.group === undefined) this.gone.add(offset);
@@ -146,9 +169,17 @@ export class TakenBack {
       const [record] = await this.#partition.readAll([offset]);
       if (record?.writer !== writer || record.sequence !== sequence) break;
       if (record.mark !== undefined) continue;
-      if (record.value === null || (await this.#partition.row(room, record.key!))) return;
+      if (record.value === null || (await this.#exists(record))) return;
     }
     this.gone.add(last.offset);
+  }
+
+  /** Whether the row of this version is still there, and not just its key. */
+  async #exists(version: LogRecord): Promise<boolean> {
+    if ((await this.#partition.row(version.room, version.key!)) === undefined) return false;
+    const reuse = await this.#partition.ask((store) => lastReuseOf(store, version, ''));
+    // A mutation that has deleted and made the row may have taken over its text.
+    return !reuse || reuse.deletedAt < version.offset || reuse.deletedAt === reuse.offset;
   }
 
   /** Nobody knows who has written a record that has left the log. */

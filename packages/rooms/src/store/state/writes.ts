@@ -67,6 +67,11 @@ export class Writes {
     return writes.filter(([, , isRefused]) => !isRefused).length;
   }
 
+  /** The first `count` writes behind the sequence `after`. */
+  following(room: string, writer: string, after: number, count: number): readonly Write[] {
+    return this.#lists.read(this.#nameOf(room, writer), { after, before: Infinity }, count);
+  }
+
   /** The highest sequence, or -1. */
   last(room: string, writer: string): number {
     return this.#lists.read(this.#nameOf(room, writer), EVERYTHING, 1, true)[0]?.[0] ?? -1;
