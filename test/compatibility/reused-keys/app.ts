@@ -4,6 +4,7 @@ import type * as Product from '../../../packages/rooms/src/entry.ts';
 export function appOf({ childOf, defineApp, mutation, table, topic }: typeof Product) {
   const tasks = topic('tasks', { keep: 'latest', partitions: 1 });
   const notes = table<{ of: string }>(tasks, 'notes', { indexes: { byTask: ['of'] } });
+  const cards = topic('cards', { keep: 'latest', partitions: 1 });
   const reopen = mutation('reopen', {
     topic: tasks,
     async run(tx) {
@@ -12,7 +13,7 @@ export function appOf({ childOf, defineApp, mutation, table, topic }: typeof Pro
     },
   });
   const app = defineApp({
-    topics: { tasks, notes },
+    topics: { tasks, notes, cards },
     authenticate: () => ({ id: 'sam' }),
     rooms: {
       team: {
@@ -23,5 +24,5 @@ export function appOf({ childOf, defineApp, mutation, table, topic }: typeof Pro
       },
     },
   });
-  return { app, tasks, notes, reopen };
+  return { app, tasks, notes, cards, reopen };
 }

@@ -20,7 +20,7 @@ export async function makeReusedKeys(writeProgram, isInOneMutation = false) {
   );
   const dataDir = await mkdtemp(join(tmpdir(), 'server-'));
   const folder = await mkdtemp(join(tmpdir(), 'device-'));
-  const { app, tasks, notes, reopen } = appOf(product);
+  const { app, tasks, notes, cards, reopen } = appOf(product);
   const broker = await startBroker({ app, port: 0, dataDir });
   const publish = (value, author) =>
     broker.room('team').publish(tasks, { key: 'a', value, author });
@@ -50,6 +50,8 @@ export async function makeReusedKeys(writeProgram, isInOneMutation = false) {
     await publish(null, 'ann');
     await publish('second', 'cat');
   }
+  for (const value of ['first', null, 'second'])
+    await broker.room('team').publish(cards, { key: 'a', value });
   await broker.stop();
   site.close();
   return { device: await takeFiles(folder), server: await takeFiles(dataDir) };
