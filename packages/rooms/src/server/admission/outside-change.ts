@@ -12,6 +12,8 @@ export interface OutsideChange {
   readonly isOfTable: boolean;
   /** Pages show it together with the room's next change, also if that is of another transaction, or a later `write`. */
   readonly hasMore: boolean;
+  /** The row takes the place of another one, whose deletion is no change of its own. */
+  readonly isAnew?: boolean;
   /** It stands for a rejected change. It stores nothing, but ends what `hasMore` has begun. */
   readonly isVoid?: boolean;
   /** If this is set, it has no key and value. The changes of its transaction in front of it are those of the call. */

@@ -69,7 +69,8 @@ export function answerAboutReuses(services: Services): void {
   questions.set(services, atRoom(services, 'reused keys of a call', answer));
 }
 
-function guardedTablesOf(app: App): readonly string[] {
+/** The tables that have a view or children. */
+export function guardedTablesOf(app: App): readonly string[] {
   if (!guardedTables.has(app)) {
     const viewed = Object.values(app.viewed ?? {}).flat();
     const parents = (app.links ?? []).map(({ parent }) => parent);

@@ -3,6 +3,7 @@ import { versionOf, withVersion } from '@odradek/client/versions';
 import { isEventTable, tableOfRecord } from '../../app/tables.ts';
 import { joinName, keyInTable, tableOfKey } from '../../queries/tables.ts';
 import { problemOfKey, problemOfRoom } from '../../records/keys.ts';
+import { isGuardedRow } from './basis.ts';
 import { warnOfDroppedColumns } from './dropped-fields-warning.ts';
 import { validate, type Origin, type Validated } from './gate.ts';
 import { isJson } from './validate-form.ts';
@@ -26,6 +27,9 @@ export function validateChange(
 ): MaybePromise<Verdict> {
   const problem = problemOfRoom(room);
   if (problem !== undefined || change.call || change.isVoid) return problem ?? change;
+  // The database does not know which rooms have views.
+  if (change.isAnew && !isGuardedRow({ services, room, topic }, change.key!))
+    return validateChange(services, room, topic, { ...change, isAnew: false });
   const table = tableOfRecord(services.app, topic, change.key);
   if (table === undefined) return ofUnknownTable(services, topic, change);
   const key = isEventTable(table) && isNewEvent(change) ? `${change.key}0` : change.key;

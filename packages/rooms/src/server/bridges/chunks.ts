@@ -100,13 +100,14 @@ export function recordsOfChunk(
   for (const group of groups) {
     const last = group.at(-1)!;
     const rows: GroupMember[] = [];
-    for (const { key, value, version, author, isOfTable, call } of group)
+    for (const { key, value, version, author, isOfTable, isAnew, call } of group)
       if (!call)
         rows.push({
           key,
           value,
           version,
           author,
+          isAnew,
           note: isOfTable && value ? tableHeader : undefined,
         });
     const call = last.call && { ...last.call, author: last.author };

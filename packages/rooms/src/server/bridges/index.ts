@@ -18,6 +18,7 @@ export type {
   LeftInDatabase,
 } from '../log/followed-rows.ts';
 export type { FoundLoss } from '../log/lost-calls.ts';
+export { guardedTablesOf } from '../admission/outside-reuses.ts';
 export { storedResult } from '../admission/mutations/result.ts';
 export * from '../failure-policy.ts';
 export { Turns } from '../users/turns.ts';

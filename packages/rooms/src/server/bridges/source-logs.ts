@@ -270,6 +270,7 @@ function declaredFields(change: OutsideChange): OutsideChange {
   const { position, transaction, key, value, version, author, isOfTable, hasMore, call } = change;
   return {
     ...{ position, transaction, key, value, version, author, isOfTable, hasMore },
+    ...(change.isAnew && { isAnew: true }),
     ...(change.isVoid && { isVoid: true }),
     ...(call && { call: declaredFieldsOfCall(call) }),
   };

@@ -5,7 +5,7 @@ import { utf8Length } from '@odradek/protocol/core';
 import { tableOf } from '../../../app/tables.ts';
 import type { Drafted } from '../../../mutations/draft.ts';
 import { tableOfKey } from '../../../queries/tables.ts';
-import { ANEW, type GroupMember } from '../../log/writes/record-group.ts';
+import type { GroupMember } from '../../log/writes/record-group.ts';
 import type { Refused } from '../../log/writes/write.ts';
 import { FOLLOWS_TABLE } from '../../log/followed-rows.ts';
 import { isGuardedRow } from '../basis.ts';
@@ -16,7 +16,7 @@ import { withUnknownFieldsOf } from './keep-unknown-rows.ts';
 import { ReadNumbers } from './read-numbers.ts';
 import type { ReadRows } from './read-rows.ts';
 
-export interface ChangedRow extends Pick<GroupMember, 'value' | 'version' | 'note'> {
+export interface ChangedRow extends Pick<GroupMember, 'value' | 'version' | 'isAnew'> {
   readonly key: string;
 }
 
@@ -70,7 +70,7 @@ export async function validateRows(
     const row: ChangedRow = { key, value: content.value, version: versionOf(content) };
     // One record stands for the deletion and the new row, and a late write must not take it for a change (replaced-rows.ts).
     const isAnew = removed === 'row' && row.value !== null && isGuardedRow(place, key);
-    rows.push(isAnew ? { ...row, note: ANEW } : row);
+    rows.push(isAnew ? { ...row, isAnew } : row);
   }
   return rows;
 }

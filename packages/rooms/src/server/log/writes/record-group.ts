@@ -20,6 +20,8 @@ export interface GroupMember {
   readonly author: string | null;
   /** Set if its call was lost in a restore. */
   readonly acceptedMs?: number;
+  /** One record stands for the deletion of a row, and for a new row with its key. */
+  readonly isAnew?: boolean | undefined;
   /** A further header. */
   readonly note?: HeaderInput | undefined;
 }
@@ -34,7 +36,7 @@ export interface GroupCall {
 }
 
 export const MORE: HeaderInput = { key: MORE_HEADER, value: null };
-export const ANEW: HeaderInput = { key: ANEW_HEADER, value: null };
+const ANEW: HeaderInput = { key: ANEW_HEADER, value: null };
 
 /** A call that has changed nothing leaves a mark. `last` is added to the headers of the last record. */
 export function recordsOfGroup(
@@ -55,9 +57,10 @@ export function recordsOfGroup(
     const headers = [markHeader('called'), ...headersOf(call?.author ?? null, true)];
     return [{ key: recordKeyOf(room, ''), value: null, headers }];
   }
-  return members.map(({ key, value, version, author, acceptedMs, note }, at) => {
+  return members.map(({ key, value, version, author, acceptedMs, isAnew, note }, at) => {
     const headers = headersOf(call ? call.author : author, at === members.length - 1);
     if (acceptedMs !== undefined) headers.push(textHeader(RESTORED_HEADER, String(acceptedMs)));
+    if (isAnew && value !== null) headers.push(ANEW);
     if (note !== undefined) headers.push(note);
     return {
       key: recordKeyOf(room, key),
