@@ -1,6 +1,7 @@
 /** A log's rows in `odradek.cursors`, and the proof that the log still has what they say. */
 import { WorkSlices } from '@odradek/ports';
 import { Changes, type BridgePort, type SourceLog, type Witness } from '@odradek/rooms/bridges';
+import { guardedTablesOf } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { REFUSE_COPY, REFUSE_UNFINISHED_COPY } from '../schema/copies.ts';
 import {
@@ -217,10 +218,11 @@ export class Cursors {
     return changingCursors(`update odradek.cursors set ${changes}`, this.rows, condition);
   }
 
-  /** Tells the partial rounds of all logs what this log's rules read. The cursor of rechecks needs no `progress` for itself. */
+  /** Tells the rounds of all logs what this log's rules and views read. The cursor of rechecks needs no `progress` for itself. */
   declaringRules(): string {
+    const guarded = guardedTablesOf(this.port.app);
     return this.updating(
-      `progress = coalesce(progress - 'rulesRead', '{}') || ${json({ rulesRead: this.#rulesRead })}`,
+      `progress = coalesce(progress - 'rulesRead', '{}') || ${json({ rulesRead: this.#rulesRead, guarded })}`,
       `topic = ${literal(RECHECKS)}`,
     );
   }

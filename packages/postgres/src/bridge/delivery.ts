@@ -246,6 +246,7 @@ function changeOf(it: Delivered): OutsideChange {
   const { position, transaction, key, version, author, isOfTable, hasMore, call } = it;
   const value = typeof it.value === 'string' ? utf8Encode(it.value) : it.value;
   const change = { position, transaction, key, value, version, author, isOfTable, hasMore };
+  if (it.isAnew) return { ...change, isAnew: true };
   return call ? { ...change, call } : change;
 }
 

@@ -251,7 +251,8 @@ export class Reconciler {
   async #applyPieces(progress: Progress, read: WalkStep): Promise<Applied> {
     const witnesses: Witness[] = [];
     const occupied: Place[] = [];
-    let counted = { ...progress };
+    const { report } = progress;
+    let counted = { ...progress, report: { ...report, changed: report.changed + read.replaced } };
     let lastPosition = read.position;
     for (const piece of read.rows) {
       const wanted = piece();

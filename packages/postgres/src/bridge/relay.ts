@@ -26,6 +26,7 @@ interface Read {
     isOfTable: boolean,
     hasMore: boolean,
     problem: string | null,
+    isAnew?: boolean | null,
   ][];
 }
 
@@ -219,6 +220,7 @@ function collectedOf(row: Read['rows'][number]): Collected {
     isOfTable,
     hasMore,
     problem,
+    isAnew,
   ] = row;
   const it = {
     position,
@@ -233,6 +235,7 @@ function collectedOf(row: Read['rows'][number]): Collected {
     hasMore,
     problem,
   };
+  if (isAnew) return { ...it, isAnew };
   return call ? { ...it, call } : it;
 }
 

@@ -1,6 +1,7 @@
 /** What the steps of a reconciliation read from Postgres. Each read collects first, in the same snapshot. */
 import type { StoredRow } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
+import { REPLACED_COUNT } from '../schema/replacements.ts';
 import { definitionsWhere, type StoredDefinition } from '../tables/declarations.ts';
 import { bookkeeping, inTurn, json, type ReservedConnection } from './connection.ts';
 import { READING_INCARNATION, RECHECKS, type Cursors, type Polled } from './cursors.ts';
@@ -34,6 +35,8 @@ export interface Snapshot<Row> {
   /** True if the log had all changes of the topic up to `position`, and all rechecks, when this was fetched. */
   readonly isRelayed: boolean;
   readonly rows: readonly Row[];
+  /** So many of them are replacements, which reach the rooms through the outbox. */
+  readonly replaced: number;
   readonly revision: number;
   readonly definitions: readonly StoredDefinition[];
   readonly audiences: readonly {
@@ -66,6 +69,7 @@ export interface WalkOptions {
 /** Arguments of `json_build_object` for the fields of a `Snapshot` that describe its step. `count` is the number of its rows. */
 export const describingStep = (topic: string, count: string): string => `
   'position', setval('odradek.positions', nextval('odradek.positions') + ${count}) - ${count},
+  'replaced', coalesce(nullif(current_setting('${REPLACED_COUNT}', true), '')::integer, 0),
   'revision', (select revision from odradek.topics where topic = ${literal(topic)}),
   'definitions', ${definitionsWhere(`topic = ${literal(topic)}`)},
   'audiences', array(

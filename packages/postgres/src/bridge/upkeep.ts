@@ -1,9 +1,12 @@
 /** What each bridge does now and then, beside relaying. */
+import { guardedTablesOf } from '@odradek/rooms/bridges';
 import { literal } from '../pool.ts';
 import { install } from '../schema/install.ts';
 import { MARK_AS_SEEN } from '../schema/newest.ts';
 import { IS_LIMIT_DUE, PURGED } from '../schema/upkeep.ts';
+import { IS_EARLIER_BODY, ROUTINES } from '../tables/triggers.ts';
 import { watchTables } from '../tables/watch.ts';
+import { MISSES_REPLACEMENTS } from '../upgrade/replacements.ts';
 import { IS_EARLIER_SECOND } from '../upgrade/second-schema.ts';
 import type { BridgeStatus } from './api.ts';
 import { bookkeeping, inTurn, type ReservedConnection } from './connection.ts';
@@ -22,12 +25,16 @@ export async function renewNoteLimit(sql: ReservedConnection): Promise<boolean> 
   return isDue;
 }
 
+const holds = async (sql: ReservedConnection, condition: string): Promise<boolean> =>
+  (await sql.run<[boolean]>(`select (${condition})::text as answer`))[0];
+
 export class Upkeep {
   readonly #metrics: BridgeMetrics;
   #purgedMs = -Infinity;
   /** The value of `PURGED`. */
   #purged = '';
   #hasWarned = false;
+  #missesReplacements = false;
   /** Set if there is nothing to do until the snapshot changes. */
   #calm: { readonly snapshot: string; readonly status: BridgeStatus } | undefined;
 
@@ -52,6 +59,7 @@ export class Upkeep {
       await this.#renewSchema(cursors);
     }
     const isSettled = (await watchTables(sql, port.logger)) === 'settled';
+    if (isPurgeDue) await this.#warnOfMissedReplacements(cursors);
     const isBehind = status.backlog > 0 || status.reconciliations.length > 0;
     this.#calm =
       isSettled && !isLimitDue && !isBehind && !isGuardBusy ? { snapshot, status } : undefined;
@@ -73,14 +81,23 @@ export class Upkeep {
 
   /** A lock may have kept `install` from this when the bridge registered. */
   async #renewSchema({ sql, port }: Cursors): Promise<void> {
-    const isEarlier = async (): Promise<boolean> =>
-      (await sql.run<[boolean]>(`select ${IS_EARLIER_SECOND}::text as answer`))[0];
-    if (!(await isEarlier())) return;
+    if (!(await holds(sql, MISSES_REPLACEMENTS))) return;
     await install(sql);
-    if (this.#hasWarned || !(await isEarlier())) return;
+    if (this.#hasWarned || !(await holds(sql, IS_EARLIER_SECOND))) return;
     this.#hasWarned = true;
     port.logger.warn(
       'a lock or a lack of rights delays an upgrade of the schema odradek, without which an old snapshot slows the bridge: call install() as its owner',
     );
+  }
+
+  async #warnOfMissedReplacements({ sql, port }: Cursors): Promise<void> {
+    if (guardedTablesOf(port.app).length === 0) return;
+    const hasEarlierBody = `exists (select from ${ROUTINES} and ${IS_EARLIER_BODY})`;
+    const misses = await holds(sql, `${MISSES_REPLACEMENTS} or ${hasEarlierBody}`);
+    if (misses && !this.#missesReplacements)
+      port.logger.warn(
+        'Postgres has functions of an earlier release, so a late write can reach a new row that has the key of a deleted one: stop the servers of that release, and apply db.sql.install() and db.sql.syncTable(…) as the owner if this role may not',
+      );
+    this.#missesReplacements = misses;
   }
 }

@@ -3,6 +3,7 @@ import { splitName, type RowChange } from '@odradek/rooms/bridges';
 import { literal, type Queryable } from '../pool.ts';
 import { NEW_CHANGES, cursorOf } from '../schema/newest.ts';
 import { NO_BITMAP_SCANS } from '../schema/settings.ts';
+import { tableNameOf } from '../schema/table-names.ts';
 import { select } from '../tables/catalog.ts';
 import { SOURCES } from '../tables/fingerprint.ts';
 import { UNFOLLOWED_RESULT, UNFOLLOWED_TABLE } from '../tables/planner.ts';
@@ -35,8 +36,7 @@ export const PAUSE = "table_name || ': ' || problem";
 
 /** Whether a stored key, or the name of an audience, belongs to one of the tables. */
 export const isIn = (topic: string, key: string, tables: readonly string[]): string =>
-  `${topic} || coalesce('/' || substring(${key} from ${literal('^\\x1f([^\\x1f]+)\\x1f')}), '')
-   = any(array[${tables.map(literal).join(', ')}])`;
+  `${tableNameOf(topic, key)} = any(array[${tables.map(literal).join(', ')}])`;
 
 export const topicsOf = (tables: readonly string[]): string[] => [
   ...new Set(tables.map((it) => splitName(it)[0])),

@@ -4,6 +4,9 @@
  */
 import type { ReuseCheck, WrittenValue } from '@odradek/rooms/bridges';
 import type { Queryable } from '../pool.ts';
+import { cursorsOfTopic } from '../schema/newest.ts';
+import { tellingOfMissedChanges } from '../schema/reasons.ts';
+import { GONE } from '../schema/replacements.ts';
 import { select } from '../tables/catalog.ts';
 import { restoringRole, type Refused } from './call-record.ts';
 import {
@@ -26,6 +29,8 @@ import { isSqlError, refusalOf } from './sql-errors.ts';
 const ROWS_AT_ONCE = 500;
 /** If the notes do not tell which rows of a table have changed, a call looks through so many. */
 const UNTRACED_ROWS_MAX = 10_000;
+/** If more rooms still show a row that is gone, a call waits in every room. */
+const STALE_ROOMS_MAX = 1000;
 
 const UNTRACED: Refused = {
   errorName: 'Superseded',
@@ -66,8 +71,21 @@ async function decide(
   if (areFull) throw new Error('the triggers note no changes until a bridge has caught up');
   const tables = tablesIn(check.tables, topics);
   if (tables.length === 0) return undefined;
-  // Only the rooms remember a reuse, so it has to have reached them.
+  // Only the rooms remember a reuse, so it has to have reached them. It passes these two places in this order.
+  const stale = await staleRoomsOf(sql, tables);
   await catchUp.require(sql, tables);
+
+  async function refusalOfValues(values: readonly WrittenValue[]): Promise<Refused | undefined> {
+    const refusal = await check.refusalOf(values);
+    if (refusal !== undefined) return refusal;
+    const awaited = stale.find(
+      ({ topic, room }) =>
+        stale.length > STALE_ROOMS_MAX ||
+        values.some((it) => it.topic === topic && it.room === room),
+    );
+    if (awaited !== undefined) throw awaitingAudience(awaited.cause);
+    return undefined;
+  }
 
   for (const noted of await notedIn(sql, OWN_NOTES, tables)) {
     if (noted.ids === null && noted.pause !== null) throw awaitingAudience(noted.pause);
@@ -78,17 +96,33 @@ async function decide(
         ...noted,
         ids: ids.slice(at, at + ROWS_AT_ONCE),
       });
-      const refusal = await check.refusalOf(values);
+      const refusal = await refusalOfValues(values);
       if (refusal !== undefined) return refusal;
     }
   }
   for (let after = '0'; ;) {
     const values = await publishedValues(sql, tables, after);
-    const refusal = await check.refusalOf(values);
+    const refusal = await refusalOfValues(values);
     if (refusal !== undefined || values.length < ROWS_AT_ONCE) return refusal;
     after = values.at(-1)!.number;
   }
 }
+
+/** The rooms that show a row which is gone, until a reconciliation. No index finds those, so it looks only while one is awaited. */
+const staleRoomsOf = (
+  sql: Queryable,
+  tables: readonly string[],
+): Promise<{ topic: string; room: string; cause: string }[]> =>
+  select(
+    sql,
+    `select topic, room, coalesce(${PAUSE}, table_name || ': it is being reconciled') as cause from (
+       select audience.* from (${audiencesOf(tables)}) as audience join odradek.topics using (topic)
+       where problem is not null or ${tellingOfMissedChanges('topics.reason')} and exists (
+         select from ${cursorsOfTopic('audience.topic')} as it where keeps = 'all' and it.generation < topics.generation + requests
+       ) offset 0
+     ) as awaiting, lateral (select distinct room from odradek.shown where audience = awaiting.id and digest = ${GONE}) as gone
+     limit ${STALE_ROOMS_MAX + 1}`,
+  );
 
 /** It also ends a role that the function has set, which may not read the schema. */
 async function tracesOf({ sql, opened }: OpenCall, tables: readonly string[]): Promise<Traces> {

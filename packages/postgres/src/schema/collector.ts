@@ -1,6 +1,7 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
 import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
 import { reasonInSql } from './reasons.ts';
+import { IS_REPLACEMENT, MARKING, REPLACES, isGuarded } from './replacements.ts';
 import { ON_NEWEST_ROWS, ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
@@ -42,7 +43,7 @@ $$;
 `;
 
 const CHANGED_ROWS = `
--- Each comes with the last note that has led to it.
+-- Each comes with the last note that has led to it. A replacement also comes as a deletion.
 create or replace function odradek.changed_rows(source odradek.audiences, tags integer[], skips_locked boolean) returns table (
   room text, key text, value text, version integer, problem text, transaction xid8, sequence bigint
 ) language plpgsql ${ON_OWN_TABLES} as $$
@@ -52,6 +53,7 @@ declare
   part record;
   finder text;
   is_truncated boolean;
+  is_guarded boolean := ${isGuarded('source')};
   deadline timestamptz := clock_timestamp() + interval '${ROUND_MAX}';
 begin
   for noted in
@@ -84,10 +86,11 @@ begin
         return;
       end if;
       return query
-      select room, key, value, version, problem, noted.transactions[note], noted.sequences[note] from (
+      select room, key, case when not is_deletion then value end, version, problem, noted.transactions[note], noted.sequences[note] from (
         select * from odradek.refresh(source, part.ids, false) full join unnest(part.ids, part.notes) as asked (id, note) using (id)
         offset 0
-      ) as it where is_new or problem is not null;
+      ) as it, unnest(case when is_guarded and ${IS_REPLACEMENT} then array[true, false] else array[false] end) as is_deletion
+      where is_new or problem is not null;
     end loop;
   end loop;
 exception when others then
@@ -96,34 +99,46 @@ end $$;
 `;
 
 /**
- * A statement of PL/pgSQL that adds the rows of a round to the outbox. It reads the variables `tags`, `oldest` and
- * `skips_locked`. `isChosen` is a condition on the topic of a published change.
+ * A block of PL/pgSQL that adds the rows of a round to the outbox, in its last statement. It reads the variables `tags`, `oldest`
+ * and `skips_locked`. `isChosen` is a condition on the topic of a published change.
  */
 export const intoOutbox = (position: string, isChosen = 'true'): string => `
+declare
+  replacers jsonb := '{}';
+begin
+  ${MARKING}
   with commits as (
     select transaction, max(sequence) as sequence from odradek.new_notes() where tag = 0 and 0 = any(tags) group by 1
   ), published as (
     delete from odradek.changes where transaction = any(array(select transaction from commits)) and ${isChosen} returning *
-  ), of_tables as (
+  ), merged as (
     select distinct on (3, 2, 1) topic collate "C", room collate "C", key collate "C", value, it.version, it.problem,
-      transaction, sequence
+      transaction, sequence, value is not null and bool_or(value is null) over (
+        partition by it.key collate "C", it.room collate "C", topic collate "C" order by value is null, sequence desc
+        rows between unbounded preceding and unbounded following
+      ) as replaces
     from (
       select audiences as source, topic, array(select tag from unnest(tags) as tag where finders ? tag::text) as own
       from odradek.audiences where problem is null and finders ?| tags::text[] offset 0
     ) as affected, lateral odradek.changed_rows(source, own, skips_locked) as it
     order by 3, 2, 1, value is null, sequence desc
+  ), of_tables as (
+    -- The user of a call counts as the maker of the new row, so a call that has only changed it afterwards must not get it.
+    select topic, room, key, value, version, problem, case
+      when replaces and (replacers ->> odradek.place(topic, room, key)::text) is distinct from transaction::text then '0' else transaction
+    end as transaction, sequence, replaces from merged
   ), collected as (
     select it.*, coalesce(commits.sequence, it.sequence) as turn from (
       select *, null::bigint as id, null::text as author, null::json as call from of_tables
       union all
       -- No topic has so long a name, and the index of the outbox might not take it.
-      select left(topic, 256), room, key, value, version, null, transaction, sequence, id, author, call from published
+      select left(topic, 256), room, key, value, version, null, transaction, sequence, false, id, author, call from published
     ) as it full join commits using (transaction) offset 0
   )
   insert into odradek.outbox
     (position, transaction, noted_at, version, is_of_table, has_more, topic, room, key, value, author, call, change, problem)
   select ${position}, transaction, oldest, version, id is null, has_more, topic, room, key, value, author, call,
-    case when call is not null then id end, problem
+    case when replaces then ${REPLACES} when call is not null then id end, problem
   from (
     -- A row has the effects of all these transactions, so none of them may be shown alone.
     select *, lead(transaction) over lane is not null
@@ -138,7 +153,8 @@ export const intoOutbox = (position: string, isChosen = 'true'): string => `
     )
     order by room, topic, turn, sequence, id, key offset 0
   ) as it
-  where case when random() < 0.001 and not skips_locked then odradek.give_way() else true end;`;
+  where case when random() < 0.001 and not skips_locked then odradek.give_way() else true end;
+end;`;
 
 const COLLECT = `
 -- Needs repeatable read, and the lock on odradek.turn. Returns a position that is behind the whole outbox.

@@ -1,5 +1,6 @@
 /** The functions with which a log reads the outbox. `$1` is the log, and `$2` has the topics of the server. */
 import { COLLECTOR_ROW, cursorOf, cursorsOfLog, cursorsOfTopic } from './newest.ts';
+import { REPLACES } from './replacements.ts';
 import { ON_NEWEST_ROWS } from './settings.ts';
 
 const ROWS_MAX = 4000;
@@ -82,7 +83,8 @@ begin
       'isAll', count(*) < ${ROWS_MAX} and coalesce(max(total), 0) <= ${BYTES_MAX} + value_bytes,
       'rows', coalesce(json_agg(json_build_array(
         position, transaction, room, topic, key, case when bytes <= value_bytes then value end, version, author, call, is_of_table,
-        has_more, case when bytes > value_bytes then format('the value has %s bytes, and may have %s', bytes, value_bytes) else problem end
+        has_more, case when bytes > value_bytes then format('the value has %s bytes, and may have %s', bytes, value_bytes) else problem end,
+        change = ${REPLACES}
       )) filter (where total <= ${BYTES_MAX} + value_bytes), '[]')
     )
     from (

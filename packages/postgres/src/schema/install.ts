@@ -1,6 +1,7 @@
 /** Creates or upgrades the schema `odradek`, and guards each later change of it. */
 import { inTransaction, literal, type Pool, type Queryable } from '../pool.ts';
 import { AS_FIRST_OWNER, fromFirstSchema } from '../upgrade/first-schema.ts';
+import { MAY_RENEW_ROUNDS, ROUNDS } from '../upgrade/replacements.ts';
 import { MAY_RENEW_SECOND, RENEW_SECOND } from '../upgrade/second-schema.ts';
 import {
   LACKS_STATE,
@@ -126,6 +127,10 @@ if found_format = ${FORMAT} then
     perform ${INSTALL_LOCK};
     ${RENEW_SECOND}
   end if;
+  if ${MAY_RENEW_ROUNDS} then
+    perform ${INSTALL_LOCK};
+    ${run(ROUNDS)}
+  end if;
   return;
 end if;
 if found_format = 1 then ${READ_COMMITTED}
@@ -156,7 +161,7 @@ export async function install(pool: Pool): Promise<void> {
     const { rows } = await sql.query(`select where ${IS_INSTALLED}`);
     if (rows.length === 0) return false;
     await sql.query(`do ${literal(`begin ${REFUSE_COPY} end`)}`);
-    const due = `select where ${LACKS_STATE} or ${MAY_RENEW_PUBLISH} or ${MAY_RENEW_NOTE_COMMIT} or ${MAY_RENEW_REQUEST} or ${MAY_RENEW_SECOND}`;
+    const due = `select where ${LACKS_STATE} or ${MAY_RENEW_PUBLISH} or ${MAY_RENEW_NOTE_COMMIT} or ${MAY_RENEW_REQUEST} or ${MAY_RENEW_SECOND} or ${MAY_RENEW_ROUNDS}`;
     return (await sql.query(due)).rows.length === 0 && (await readSource(sql)).format === FORMAT;
   });
   if (!isCurrent) await runBlock(pool, installSql());

@@ -148,7 +148,7 @@ create table odradek.outbox (
   value text,
   author text,
   call json,
-  -- For a call: the id that it had in odradek.changes.
+  -- For a call: the id that it had in odradek.changes. For a row, see replacements.ts.
   change bigint,
   problem text,
   primary key (topic, position)

@@ -3,6 +3,7 @@ import { literal, type Queryable } from '../pool.ts';
 import { POSITIONS_PER_SECOND } from '../schema/collector.ts';
 import { COMMIT_AT_ONCE, retrying } from '../schema/locks.ts';
 import { kindOf, markedIf, type Reason } from '../schema/reasons.ts';
+import { GONE, REPLACES } from '../schema/replacements.ts';
 import { FIRST_FUNCTION } from '../upgrade/first-schema.ts';
 import { oidOf, qualified, select } from './catalog.ts';
 import { NOTING_CALL } from './calls.ts';
@@ -64,9 +65,14 @@ export async function readAudience(
   return found;
 }
 
-/** Rows that wait in the outbox may show what the new options hide. The reconciliation that follows replaces them. */
-export const droppingRowsOf = (topic: string): string =>
-  `delete from odradek.outbox where topic = ${literal(topic)} and is_of_table`;
+/**
+ * Rows that wait in the outbox may show what the new options hide. The reconciliation that follows writes them again, and
+ * learns from `odradek.shown` which of them were replacements.
+ */
+export const droppingRowsOf = (topic: string): string => `
+  with dropped as (delete from odradek.outbox where topic = ${literal(topic)} and is_of_table returning room, key, change)
+  update odradek.shown set digest = ${GONE}
+  where place = any(array(select odradek.place(${literal(topic)}, room, key) from dropped where change = ${REPLACES}))`;
 
 /** An SQL condition: `droppingRowsOf` would take a change that a log has yet to get. */
 export const hasUndeliveredRows = (topic: string, condition = 'true'): string => `exists (

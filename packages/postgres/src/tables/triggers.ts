@@ -7,9 +7,13 @@ import { RETURN_ON_REPLICA } from '../schema/copies.ts';
 import { FIXED_SETTINGS } from '../schema/settings.ts';
 import { whileChanging } from '../schema/install.ts';
 import { COMMIT_AT_ONCE, LOCK_MS } from '../schema/locks.ts';
+import { NOTE_MARK } from '../schema/replacements.ts';
 import { familyOf, oidOf, select } from './catalog.ts';
 import { SOURCES } from './fingerprint.ts';
 import { dollarQuoted, ignoreBusy, reading } from './session.ts';
+
+/** The bodies of earlier versions lack it. */
+const MARK_DECLARATION = 'mark constant text';
 
 /**
  * The first branch is a faster way to the note of an update that leaves the noted columns alone. The inner block writes
@@ -20,17 +24,22 @@ declare
   noted text;
   other text;
   number bigint;
+  ${MARK_DECLARATION} := ${NOTE_MARK};
 begin${RETURN_ON_REPLICA}
   begin
     if %4$s then
       noted := concat('{', %5$s'}');
     elsif tg_op = 'INSERT' then
-      noted := json_build_object(%3$s)::text;
+      noted := json_build_object(%3$s)::text || mark;
     elsif tg_op = 'DELETE' then
-      noted := json_build_object(%2$s)::text;
+      noted := json_build_object(%2$s)::text || mark;
     elsif tg_op = 'UPDATE' then
       noted := json_build_object(%2$s)::text;
       other := nullif(json_build_object(%3$s)::text, noted);
+      if json_build_array(%6$s)::text <> json_build_array(%7$s)::text then
+        noted := noted || mark;
+        other := other || mark;
+      end if;
     else
       noted := '';
     end if;
@@ -56,9 +65,16 @@ export const HAS_FIELD: string = `exists (
 
 export const ROUTINES = `pg_proc where proname ~ '^note_[0-9]+$' and pronamespace = 'odradek'::regnamespace`;
 
+/** A condition on a row of `ROUTINES`. */
+export const IS_EARLIER_BODY: string = `strpos(prosrc, '${MARK_DECLARATION}') = 0`;
+
 /** Whether this role could replace a function that has the body of an earlier version. */
 export const HAS_EARLIER_BODY: string = `exists (
-  select from ${ROUTINES} and pg_has_role(proowner, 'usage') and strpos(prosrc, 'session_replication_role') = 0)`;
+  select from ${ROUTINES} and pg_has_role(proowner, 'usage') and ${IS_EARLIER_BODY})`;
+
+/** A condition on `field` of `source`. `meaningOf` in identity.ts makes the stored text. */
+const IS_OF_ID = `source.name = audience.options ->> 'table' and exists (
+  select from jsonb_array_elements((audience.options ->> 'identity')::jsonb) as part where part ->> 0 = field.name)`;
 
 /**
  * The statements that are due, in their order. Without one that `is_urgent`, changes would be missed. One that `is_renewal`
@@ -66,11 +82,12 @@ export const HAS_EARLIER_BODY: string = `exists (
  */
 const CHORES = `
 with fields as (
-  select distinct tag, key, declared, read, needs_settings from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD}
+  select tag, key, declared, read, needs_settings, bool_or(${IS_OF_ID}) as is_of_id
+  from odradek.audiences as audience, ${SOURCES}, ${FIELDS} where ${HAS_FIELD} group by 1, 2, 3, 4, 5
 ), routines as (
   select oid as routine, substr(proname, 6) as suffix, prosrc, pg_has_role(proowner, 'usage') as is_own from ${ROUTINES}
 ), tables as materialized (
-  select tag, root, routine, prosrc, is_own, format($body$${BODY}$body$, tag, olds, news, same, pieces) as body, needs_settings, lacks_field
+  select tag, root, routine, prosrc, is_own, format($body$${BODY}$body$, tag, olds, news, same, pieces, old_id, new_id) as body, needs_settings, lacks_field
   from (select distinct tag, ${oidOf('source.name')} as root from odradek.audiences as audience, ${SOURCES}) as it
   left join routines on suffix = tag::text, lateral (
     select string_agg(format('%L, old.%s', key, read), ', ' order by key collate "C") as olds,
@@ -78,6 +95,8 @@ with fields as (
       coalesce(string_agg(format(case when declared in ('int2', 'int4', 'int8', 'uuid') then 'old.%1$s = new.%1$s'
         else 'old.%1$s::text = new.%1$s::text collate "C"' end, read), ' and ' order by key collate "C"), 'false') as same,
       string_agg(format('%L, to_json(new.%s), ', to_json(key)::text || ' : ', read), ''', '', ' order by key collate "C") as pieces,
+      string_agg('old.' || read, ', ' order by key collate "C") filter (where is_of_id) as old_id,
+      string_agg('new.' || read, ', ' order by key collate "C") filter (where is_of_id) as new_id,
       bool_or(needs_settings) as needs_settings, bool_or(strpos(prosrc, quote_literal(key)) = 0) as lacks_field
     from fields where fields.tag = it.tag
   ) as noted
@@ -98,8 +117,8 @@ select 1 as step, tag, routine is null or lacks_field is true as is_urgent, form
   revoke all on function odradek.note_%1$s() from public',
   tag, case when needs_settings then ${literal(FIXED_SETTINGS.map((it) => `set ${it}`).join(' '))} end, body
 ) as statement, is_earlier as is_renewal
--- The body of earlier versions is right, except on a replica. Only its owner can replace it.
-from tables, coalesce(prosrc = replace(body, $body$${RETURN_ON_REPLICA}$body$, ''), false) as is_earlier
+-- The body of earlier versions misses no change. Only its owner can replace it.
+from tables, coalesce(${IS_EARLIER_BODY} and lacks_field is not true, false) as is_earlier
 where prosrc is distinct from body and (is_own or not is_earlier)
 union all
 -- Transactions that have noted too few columns must end before the reconciliation begins.

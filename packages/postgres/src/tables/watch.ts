@@ -18,7 +18,7 @@ const BUSY_CALLS_QUIET = 5;
 const TURN_WAIT_MS = 1000;
 const TABLE_WAIT_MS = 10;
 /** A bridge of an earlier version puts its own body of a trigger back at once, so the next attempt waits for this long. */
-const RENEWAL_MS = 600_000;
+const RENEWAL_MS = 60_000;
 
 /** Doubles the pause between attempts, and forgets it after a long calm. */
 class Backoff {
