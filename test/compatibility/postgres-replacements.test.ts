@@ -3,13 +3,17 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { postgres } from '@odradek/postgres';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { startBroker } from '../../packages/node/src/entries/broker.ts';
+import { connect as connectBus } from '../../packages/node/src/entries/index.ts';
 import { watchTables } from '../../packages/postgres/src/tables/watch.ts';
 import { COMMENT, DELETE, REFUSED, create, run } from '../postgres/reuse-stage.ts';
 import { startStage, tasks, type Stage } from '../postgres/reuse-stage.ts';
 import { quietLogger } from '../support/broker-logs.ts';
 import { freePort } from '../support/free-port.ts';
 import { poolOf, startPostgres, type PostgresServer } from '../support/postgres-server.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { until } from '../support/until.ts';
+import { viewedApp } from './postgres-replacements.ts';
 import { storedData, unpack, type StoredFiles } from './stored-data.ts';
 
 const COLLECT =
@@ -28,9 +32,28 @@ function connect(url: string): ReturnType<typeof poolOf> {
 async function expectAllTasks({ pool, broker, commit }: Stage): Promise<void> {
   await commit('select');
   const shown = await broker.room('team/1').read(tasks);
-  const { rows } = await pool.query('table tasks');
-  expect(new Set(shown.map(({ value }) => value))).toEqual(new Set(rows));
+  const { rows } = await pool.query('table tasks order by id');
+  const values = shown.map(({ value }) => value!);
+  expect(values.toSorted((one, other) => Number(one['id']) - Number(other['id']))).toEqual(rows);
 }
+
+it('the marks of c8828a98 reach the log from each table of the schema', async () => {
+  const stored = await storedData<{ database: string; server: StoredFiles }>('replacements-c8828a98');
+  const pool = connect(server.urlOf());
+  await pool.query(`${stored.database}; reset all`);
+  await using folder = await temporaryFolder();
+  await unpack(stored.server, folder.path);
+  const logger = quietLogger('shop');
+  await using broker = await startBroker({ app: viewedApp(), port: 0, logger, dataDir: folder.path });
+  await using _ = postgres(pool).bridge(broker);
+  await using bus = await connectBus({ brokers: broker.brokers });
+  const isAnew = new Map<string, boolean>();
+  for await (const { value, headers } of bus.consume<{ id: string; n: number }>('items', { from: 'earliest' })) {
+    if (value?.n === 1) isAnew.set(value.id, headers.some(({ key }) => key === 'odradek.anew'));
+    if (isAnew.size === 4) break;
+  }
+  expect(Object.fromEntries(isAnew)).toEqual({ outbox: true, shown: true, notes: true, changed: false });
+});
 
 describe.each(['2050c415', '28703270'])('with a bridge of %s', (commit) => {
   let release: typeof postgres;
