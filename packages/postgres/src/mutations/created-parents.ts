@@ -110,7 +110,7 @@ async function decide(open: OpenCall, check: OrphanCheck): Promise<Refused | und
     if (inexact) throw awaitingAudience(inexact.noted.pause!);
     return refusal;
   }
-  // One round would merge the deletion and the new row into a change, and a pending child could not tell the two rows apart.
+  // With the triggers of an earlier version, one round would merge the deletion and the new row into a change.
   if (isDeletionUnseen) {
     const topics = new Set(parents.map(({ topic }) => topic));
     await open.catchUp.require(sql, tablesIn(check.parents, [...topics]));
