@@ -38,21 +38,39 @@ async function expectAllTasks({ pool, broker, commit }: Stage): Promise<void> {
 }
 
 it('the marks of c8828a98 reach the log from each table of the schema', async () => {
-  const stored = await storedData<{ database: string; server: StoredFiles }>('replacements-c8828a98');
+  const stored = await storedData<{ database: string; server: StoredFiles }>(
+    'replacements-c8828a98',
+  );
   const pool = connect(server.urlOf());
   await pool.query(`${stored.database}; reset all`);
   await using folder = await temporaryFolder();
   await unpack(stored.server, folder.path);
   const logger = quietLogger('shop');
-  await using broker = await startBroker({ app: viewedApp(), port: 0, logger, dataDir: folder.path });
+  await using broker = await startBroker({
+    app: viewedApp(),
+    port: 0,
+    logger,
+    dataDir: folder.path,
+  });
   await using _ = postgres(pool).bridge(broker);
   await using bus = await connectBus({ brokers: broker.brokers });
   const isAnew = new Map<string, boolean>();
-  for await (const { value, headers } of bus.consume<{ id: string; n: number }>('items', { from: 'earliest' })) {
-    if (value?.n === 1) isAnew.set(value.id, headers.some(({ key }) => key === 'odradek.anew'));
+  for await (const { value, headers } of bus.consume<{ id: string; n: number }>('items', {
+    from: 'earliest',
+  })) {
+    if (value?.n === 1)
+      isAnew.set(
+        value.id,
+        headers.some(({ key }) => key === 'odradek.anew'),
+      );
     if (isAnew.size === 4) break;
   }
-  expect(Object.fromEntries(isAnew)).toEqual({ outbox: true, shown: true, notes: true, changed: false });
+  expect(Object.fromEntries(isAnew)).toEqual({
+    outbox: true,
+    shown: true,
+    notes: true,
+    changed: false,
+  });
 });
 
 describe.each(['2050c415', '28703270'])('with a bridge of %s', (commit) => {
