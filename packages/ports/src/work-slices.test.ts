@@ -71,3 +71,46 @@ it('pauses after a step that has taken very long', () => {
   while (timers.length > 0) runSlice();
   expect(delaysMs.filter((delayMs) => delayMs > 0)).toEqual([30]);
 });
+
+it('runs a brief task at once after a very long step, and still pauses before the next long one', () => {
+  const { work, delaysMs, taskOf, runSlice, nowMs } = setUp();
+  work.run(taskOf(2, 60));
+  work.runBrief(taskOf(1, 1));
+  expect(nowMs()).toBe(61);
+  expect(runSlice()).toBe(0);
+  expect(delaysMs.at(-1)).toBeGreaterThanOrEqual(30);
+  work.runBrief(taskOf(1, 1));
+  expect(nowMs()).toBe(62);
+  expect(runSlice()).toBe(60);
+});
+
+it('runs a brief task before the pause if it has waited behind a very long step', () => {
+  const { work, timers, taskOf, runSlice, nowMs } = setUp();
+  work.run(taskOf(1, 6));
+  work.run(taskOf(2, 60));
+  work.runBrief(taskOf(1, 1));
+  expect([runSlice(), runSlice(), runSlice()]).toEqual([60, 1, 60]);
+  while (timers.length > 0) runSlice();
+  expect(nowMs()).toBe(127);
+});
+
+it.each([
+  [1, 5],
+  [60, 60],
+])('gives brief tasks of %d ms only %d ms of a pause', (stepMs, passedMs) => {
+  const { work, timers, taskOf, runSlice, nowMs } = setUp();
+  work.run(taskOf(1, 60));
+  for (let count = 0; count < 20; count++) work.runBrief(taskOf(1, stepMs));
+  runSlice();
+  expect(nowMs()).toBe(60 + passedMs);
+  while (timers.length > 0) runSlice();
+  expect(nowMs()).toBe(60 + 20 * stepMs);
+});
+
+it('finishes a brief task that needs many turns after all', () => {
+  const { work, timers, taskOf, runSlice, nowMs } = setUp();
+  work.run(taskOf(1, 60));
+  work.runBrief(taskOf(100, 1));
+  while (timers.length > 0) expect(runSlice()).toBeLessThanOrEqual(7);
+  expect(nowMs()).toBe(160);
+});

@@ -21,7 +21,11 @@ export class WorkSlices {
   readonly #clock: Clock;
   /** In the order of their next turns. A timer is set while a task waits. */
   readonly #waiting = new Set<Task>();
+  /** Those of the waiting tasks that were passed to `runBrief`. */
+  readonly #brief = new Set<Task>();
   #workedMs = 0;
+  /** The part of `#workedMs` that brief tasks have added after the slice was overlong. */
+  #briefMs = 0;
   #isScheduled = false;
 
   constructor(clock: Clock) {
@@ -33,6 +37,17 @@ export class WorkSlices {
     if (this.#waiting.size === 0 && this.#workedMs < SLICE_MS) this.#giveTurn(task);
     else this.#waiting.add(task);
     this.#schedule();
+  }
+
+  /**
+   * Like `run`, for a task that is expected to end within one turn, such as the answer to a small request. It does not
+   * wait for the pause after an overlong slice. If it did, it could also have to wait for long work that begins during
+   * the pause. Such tasks get one slice in each pause, so a wrong expectation delays others by one step at most.
+   */
+  runBrief(task: Task): void {
+    if (this.#mayPass) return this.#pass(task);
+    this.run(task);
+    if (this.#waiting.has(task)) this.#brief.add(task);
   }
 
   /** Runs a single step, now or later. */
@@ -47,6 +62,26 @@ export class WorkSlices {
         return false;
       }),
     );
+  }
+
+  get #mayPass(): boolean {
+    return this.#workedMs >= OVERLONG_SLICE_MS && this.#briefMs < SLICE_MS;
+  }
+
+  #pass(task: Task): void {
+    const workedMs = this.#workedMs;
+    const briefMs = this.#briefMs;
+    this.#remove(task);
+    // A task that this one starts must wait, so that turns are not nested without limit.
+    this.#briefMs = Infinity;
+    this.#giveTurn(task);
+    this.#briefMs = briefMs + this.#workedMs - workedMs;
+    this.#schedule();
+  }
+
+  #remove(task: Task): void {
+    this.#waiting.delete(task);
+    this.#brief.delete(task);
   }
 
   #giveTurn(task: Task): void {
@@ -74,18 +109,20 @@ export class WorkSlices {
   }
 
   #endSlice(): void {
+    for (const task of this.#brief) if (this.#mayPass) this.#pass(task);
     if (this.#workedMs < OVERLONG_SLICE_MS || this.#waiting.size === 0) return this.#runSlice();
     this.#clock.setTimeout(() => this.#runSlice(), Math.min(this.#workedMs / 2, PAUSE_MS_MAX));
   }
 
   #runSlice(): void {
     this.#workedMs = 0;
+    this.#briefMs = 0;
     this.#isScheduled = false;
     try {
       // The loop also visits the tasks that are added again.
       for (const task of this.#waiting) {
         if (this.#workedMs >= SLICE_MS) break;
-        this.#waiting.delete(task);
+        this.#remove(task);
         this.#giveTurn(task);
         this.#schedule();
       }

@@ -5,6 +5,10 @@ export class Input {
   #chunks: Uint8Array[] = [];
   #length = 0;
 
+  get length(): number {
+    return this.#length;
+  }
+
   /** The chunk must not change afterwards, because frames are views of it. */
   push(chunk: Uint8Array): void {
     this.#chunks.push(chunk);

@@ -5,6 +5,9 @@
 import type { Connection, WorkSlices } from '@odradek/ports';
 import { Input } from './input.ts';
 
+/** So few bytes are usually handled in one turn, and need not wait for the pause after another client's long step. */
+const BRIEF_INPUT_BYTES_MAX = 1024;
+
 export interface IntakeOptions {
   readonly connection: Connection;
   readonly work: WorkSlices;
@@ -38,7 +41,9 @@ export class Intake {
   proceed(): void {
     if (this.#isBroken) return;
     this.#mayHaveFrames = true;
-    this.#options.work.run(this.#step);
+    const { work } = this.#options;
+    if (this.#input.length <= BRIEF_INPUT_BYTES_MAX) work.runBrief(this.#step);
+    else work.run(this.#step);
     if (!this.#mayHaveFrames || this.#isPaused) return;
     this.#isPaused = true;
     this.#options.connection.pause();

@@ -14,6 +14,8 @@ import { Output } from './output.ts';
 import type { ServerParts } from './server-parts.ts';
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
+/** A ping or a usual read is smaller than this, and need not wait for the pause after another client's long request. */
+const BRIEF_INPUT_BYTES_MAX = 1024;
 
 export class ClientConnection implements ConnectionHandler, SessionConnection {
   readonly connectionId: number;
@@ -127,7 +129,9 @@ export class ClientConnection implements ConnectionHandler, SessionConnection {
 
   #read(): void {
     this.#isReadDue = true;
-    this.#parts.work.run(this.#readNext);
+    const { work } = this.#parts;
+    if (this.#input.pendingBytes <= BRIEF_INPUT_BYTES_MAX) work.runBrief(this.#readNext);
+    else work.run(this.#readNext);
     if (this.#isReadDue) this.#setPaused(true);
   }
 

@@ -25,3 +25,14 @@ it.each([1, 2, 3, 5, 7, 15])(
     expect(frames).toEqual([[7, 8], [], [9]]);
   },
 );
+
+it('counts the earlier parts of a frame as pending until the frame is passed on', () => {
+  const input = new FrameInput({ frameBytesMax: 10, onFrame: () => {} });
+  const pending: number[] = [];
+  for (const chunk of [STREAM.slice(0, 5), STREAM.slice(5, 6), STREAM.slice(6, 10)])
+    input.receive(chunk, () => {
+      pending.push(input.pendingBytes);
+      input.readNext();
+    });
+  expect(pending).toEqual([5, 6, 4]);
+});

@@ -11,6 +11,8 @@ export class FrameInput {
   #at = 0;
   /** The bytes of the current frame that `#frames` has not got yet. */
   #missingBytes = 0;
+  /** The bytes of the current frame that `#frames` has got. */
+  #begunBytes = 0;
 
   constructor(options: FrameReaderOptions) {
     this.#frames = new FrameReader(options);
@@ -18,6 +20,11 @@ export class FrameInput {
 
   get canRead(): boolean {
     return this.#bytes.length - this.#at >= (this.#missingBytes > 0 ? 1 : LENGTH_BYTES);
+  }
+
+  /** The size of the frames that are not passed on yet, with the parts of a begun frame that `#frames` has got. */
+  get pendingBytes(): number {
+    return this.#begunBytes + this.#bytes.length - this.#at;
   }
 
   /** Calls `read`, and then copies what `read` has left. The chunk is valid only during the call. */
@@ -42,6 +49,7 @@ export class FrameInput {
     const piece = bytes.subarray(at, at + this.#missingBytes);
     this.#at += piece.length;
     this.#missingBytes -= piece.length;
+    this.#begunBytes = this.#missingBytes === 0 ? 0 : this.#begunBytes + piece.length;
     this.#frames.push(piece, false);
   }
 }
