@@ -39,7 +39,12 @@ export class QuorumError extends Error {
  * and continue.
  */
 export function invariant(condition: boolean, message: string): asserts condition {
-  if (!condition) throw new Error(`quorum invariant violated: ${message}`);
+  if (!condition) violated(message);
+}
+
+/** For a check that runs for each record, where `invariant` would build its message each time. */
+export function violated(message: string): never {
+  throw new Error(`quorum invariant violated: ${message}`);
 }
 
 export { asError } from '@odradek/ports/errors';

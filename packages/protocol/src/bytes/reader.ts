@@ -182,6 +182,14 @@ export class Reader {
     return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length);
   }
 
+  /** Decodes the next `length` bytes as text, without Kafka's limit for the length of a string. */
+  utf8(length: number): string {
+    if (length === 0) return '';
+    this.charge(STRING_SLOTS);
+    const at = this.advance(length);
+    return utf8Decode(this.bytes, at, at + length);
+  }
+
   skip(length: number): void {
     this.advance(length);
   }
@@ -244,10 +252,7 @@ export class Reader {
   private text(length: number): string | null {
     if (length < 0) return null;
     if (length > STRING_BYTES_MAX) this.fail(`a string has ${length} bytes, which is too long`);
-    if (length === 0) return '';
-    this.charge(STRING_SLOTS);
-    const at = this.advance(length);
-    return utf8Decode(this.bytes, at, at + length);
+    return this.utf8(length);
   }
 
   private advance(length: number): number {

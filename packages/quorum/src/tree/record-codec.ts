@@ -39,6 +39,8 @@ const TypeId = {
 const VERSION = 0;
 
 const USUAL_RECORD_BYTES = 256;
+/** The writer grows if it needs more. The records of a large multi-operation are far smaller than usual ones. */
+const FIRST_BUFFER_BYTES_MAX = 256 * 1024;
 
 const ENDS: readonly SessionEnd[] = ['closed', 'expired'];
 
@@ -46,7 +48,7 @@ export const encodeRecord = (record: TreeRecord): Uint8Array => encodeRecords([r
 
 /** The results share one buffer, because allocating a buffer takes longer than encoding a record. */
 export function encodeRecords(records: readonly TreeRecord[]): Uint8Array[] {
-  const writer = new Writer(records.length * USUAL_RECORD_BYTES);
+  const writer = new Writer(Math.min(records.length * USUAL_RECORD_BYTES, FIRST_BUFFER_BYTES_MAX));
   const ends = records.map((record) => (writeRecord(record, writer), writer.length));
   const bytes = joined(writer.finish());
   return ends.map((end, at) => bytes.subarray(ends[at - 1] ?? 0, end));

@@ -4,7 +4,7 @@
  * bug, and `replay` throws an error.
  */
 import type { Offset } from '@odradek/protocol';
-import { invariant } from '../errors.ts';
+import { invariant, violated } from '../errors.ts';
 import { DEFAULT_ATTRIBUTES } from './attributes.ts';
 import { sessionId, type Session, type TreeChange, type TreeNode, type TreeStore } from './node.ts';
 import { parentOf, ROOT } from './path.ts';
@@ -33,11 +33,9 @@ export function replay(store: TreeStore, record: TreeRecord, at: Offset, timeMs 
   switch (record.type) {
     case 'nodeCreated': {
       const { path, value, ephemeralOwner, imported } = record;
-      invariant(store.get(path) === undefined, `${path} is created twice, at offset ${at}`);
-      invariant(
-        ephemeralOwner === null || store.session(ephemeralOwner) !== undefined,
-        `${path} has an owner whose session is not open, at offset ${at}`,
-      );
+      if (store.get(path) !== undefined) violated(`${path} is created twice, at offset ${at}`);
+      if (ephemeralOwner !== null && store.session(ephemeralOwner) === undefined)
+        violated(`${path} has an owner whose session is not open, at offset ${at}`);
       const node: TreeNode = {
         value,
         isValueNull: record.isValueNull ?? false,
@@ -105,8 +103,8 @@ export function replay(store: TreeStore, record: TreeRecord, at: Offset, timeMs 
 
 function deleteNode(store: TreeStore, path: string, at: Offset): TreeChange {
   const node = present(store, path, at);
-  invariant(path !== ROOT, `the root is deleted, at offset ${at}`);
-  invariant(node.childCount === 0, `${path} is deleted but has children, at offset ${at}`);
+  if (path === ROOT) violated(`the root is deleted, at offset ${at}`);
+  if (node.childCount !== 0) violated(`${path} is deleted but has children, at offset ${at}`);
   store.remove(path);
   countChild(store, path, -1, at);
   return { kind: 'nodeDeleted', path, node };
@@ -126,9 +124,7 @@ function countChild(store: TreeStore, path: string, difference: 1 | -1, at: Offs
 }
 
 function present(store: TreeStore, path: string, at: Offset): TreeNode {
-  const node = store.get(path);
-  invariant(node !== undefined, `${path} does not exist, at offset ${at}`);
-  return node;
+  return store.get(path) ?? violated(`${path} does not exist, at offset ${at}`);
 }
 
 /** A spread of the node would be many times slower in Node 20. */

@@ -3,7 +3,7 @@
  * one record from the metadata log. `replaceWith` replaces the tree with a snapshot. Nothing else changes the tree.
  */
 import type { Offset } from '@odradek/protocol';
-import { invariant } from '../errors.ts';
+import { invariant, violated } from '../errors.ts';
 import type { ReadonlyTree, Session, SessionId, TreeChange, TreeNode, TreeStore } from './node.ts';
 import { childPath, nameOf, parentOf, ROOT } from './path.ts';
 import type { TreeRecord } from './record.ts';
@@ -104,7 +104,7 @@ export class Tree implements ReadonlyTree, TreeStore {
       return;
     }
     const parent = this.#entries.get(parentOf(path));
-    invariant(parent !== undefined, `${path} is stored without its parent`);
+    if (parent === undefined) violated(`${path} is stored without its parent`);
     this.#entries.set(path, { node, children: undefined, sorted: undefined });
     parent.children ??= new Set();
     parent.children.add(nameOf(path));
@@ -114,7 +114,7 @@ export class Tree implements ReadonlyTree, TreeStore {
 
   remove(path: string): void {
     const entry = this.#entries.get(path);
-    invariant(entry !== undefined, `${path} is removed but does not exist`);
+    if (entry === undefined) violated(`${path} is removed but does not exist`);
     this.#entries.delete(path);
     const parent = this.#entries.get(parentOf(path))!;
     parent.children!.delete(nameOf(path));

@@ -13,6 +13,7 @@ export const ALL_PERMISSIONS = 31;
 export const OPEN_ACL: readonly AclEntry[] = [
   { permissions: ALL_PERMISSIONS, scheme: 'world', id: 'anyone' },
 ];
+const NO_ENTRIES: readonly AclEntry[] = [];
 /** A connection with an identity of this scheme may do everything. */
 export const SUPER_SCHEME = 'super';
 export const ID_LENGTH_MAX = 4096;
@@ -70,7 +71,7 @@ export function toStoredAcl(
   requested: readonly AclEntry[],
   identities: readonly Identity[],
 ): readonly AclEntry[] | undefined {
-  if (requested.length === 1 && isOpen(requested[0]!)) return [];
+  if (isOpenAcl(requested)) return NO_ENTRIES;
   const users = identities.filter((it) => USER_SCHEMES.has(it.scheme));
   const entries = new Map<string, AclEntry>();
   let count = 0;
@@ -86,6 +87,8 @@ export function toStoredAcl(
   }
   return entries.size === 0 ? undefined : [...entries.values()];
 }
+
+export const isOpenAcl = (acl: readonly AclEntry[]): boolean => acl.length === 1 && isOpen(acl[0]!);
 
 const isOpen = ({ permissions, scheme, id }: AclEntry): boolean =>
   permissions === ALL_PERMISSIONS && scheme === 'world' && id === 'anyone';

@@ -32,7 +32,8 @@ const PERMISSIONS = {
 export class WriteGuard {
   readonly #caller: Caller;
   readonly #parts: GuardParts;
-  readonly #reserved: (readonly [Quota, Usage])[] = [];
+  /** The growth that all operations together have added to `proposed` of each quota. */
+  readonly #reserved = new Map<Quota, Usage>();
 
   constructor(caller: Caller, parts: GuardParts) {
     this.#caller = caller;
@@ -57,10 +58,11 @@ export class WriteGuard {
 
   /** Call this when the write is committed or refused. */
   release(): void {
-    for (const [{ proposed }, { nodes, bytes }] of this.#reserved.splice(0)) {
+    for (const [{ proposed }, { nodes, bytes }] of this.#reserved) {
       proposed.nodes -= nodes;
       proposed.bytes -= bytes;
     }
+    this.#reserved.clear();
   }
 
   #reserve(op: TreeOp, path: string, node: TreeNode | undefined): Code {
@@ -90,7 +92,12 @@ export class WriteGuard {
     if (exceeds(quota.soft)) this.#parts.onExceeded(quota, 'soft');
     proposed.nodes += growth.nodes;
     proposed.bytes += growth.bytes;
-    this.#reserved.push([quota, growth]);
+    const reserved = this.#reserved.get(quota);
+    if (reserved === undefined) this.#reserved.set(quota, { ...growth });
+    else {
+      reserved.nodes += growth.nodes;
+      reserved.bytes += growth.bytes;
+    }
     return true;
   }
 }

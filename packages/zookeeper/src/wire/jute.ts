@@ -2,7 +2,7 @@
  * Reads and writes Jute, the encoding of ZooKeeper's messages. Numbers are big-endian. Strings, byte arrays and lists
  * begin with their length as an int32, which is -1 for null.
  */
-import { Reader, utf8Decode, utf8Write } from '@odradek/protocol';
+import { Reader, utf8Write } from '@odradek/protocol';
 import type { ShortLivedCopies } from './short-lived.ts';
 
 const TWO_POW_32 = 2 ** 32;
@@ -21,8 +21,7 @@ export const juteReader = (bytes: Uint8Array): Reader =>
 
 /** Some clients send null for an empty string. */
 export function readString(reader: Reader): string {
-  const bytes = reader.nullableBytes();
-  return bytes === null ? '' : utf8Decode(bytes);
+  return reader.utf8(Math.max(0, reader.int32()));
 }
 
 export function peekString(reader: Reader): string {

@@ -4,6 +4,7 @@
  */
 import type { Reader } from '@odradek/protocol';
 import type { AclEntry, TreeNode } from '@odradek/quorum';
+import { isOpenAcl, OPEN_ACL } from '../access/acls.ts';
 import { readList, readString, type JuteWriter } from './jute.ts';
 
 export interface Stat {
@@ -65,7 +66,11 @@ const readAclEntry = (reader: Reader): AclEntry => ({
   id: readString(reader),
 });
 
-export const readAcl = (reader: Reader): AclEntry[] => readList(reader, readAclEntry);
+/** Most nodes have the open ACL. They share one list, so that a large multi-operation does not keep thousands. */
+export function readAcl(reader: Reader): readonly AclEntry[] {
+  const acl = readList(reader, readAclEntry);
+  return isOpenAcl(acl) ? OPEN_ACL : acl;
+}
 
 /** A header precedes each operation of a multi-operation, and each of its results. */
 export function writeMultiHeader(writer: JuteWriter, opCode: number, code: number): void {

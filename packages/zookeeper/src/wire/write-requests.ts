@@ -35,8 +35,15 @@ export const LEADER_OP_CODES: ReadonlySet<number> = new Set([
   OpCode.closeSession,
 ]);
 
+/** An empty array needs more memory than the rest of its node, so all empty values share this one. */
+const NO_BYTES = /*@__PURE__*/ new Uint8Array(0);
+
 /** The tree keeps the value. A view would keep the whole request in memory. */
-const readValue = (reader: Reader): Uint8Array | null => reader.nullableBytes()?.slice() ?? null;
+function readValue(reader: Reader): Uint8Array | null {
+  const length = reader.int32();
+  if (length < 0) return null;
+  return length === 0 ? NO_BYTES : reader.raw(length).slice();
+}
 
 /** Throws MalformedFrame. */
 export function readWrite(reader: Reader, opCode: number): Write {
