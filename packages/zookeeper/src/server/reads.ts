@@ -6,7 +6,7 @@ import { mayRead } from '../access/caller.ts';
 import { MULTI_READ_BYTES_MAX, MULTI_READ_ITEMS_MAX } from '../limits.ts';
 import { toClient, toTree } from '../paths.ts';
 import { Code, OpCode } from '../wire/codes.ts';
-import { peekString, readString } from '../wire/jute.ts';
+import { readString, type JuteWriter } from '../wire/jute.ts';
 import {
   readMulti,
   writeAcl,
@@ -20,8 +20,15 @@ import { WatchKind } from './watches.ts';
 /** Checking an entry for the first time takes as long as listing this many children. */
 const ITEMS_PER_ACL_ENTRY = 8;
 
-function readable(path: string, { caller }: Client, parts: LocalParts): TreeNode | Code {
-  const node = parts.quorum.tree.get(toTree(path));
+const readable = (path: string, client: Client, parts: LocalParts): TreeNode | Code =>
+  ifReadable(path, parts.quorum.tree.get(toTree(path)), client, parts);
+
+function ifReadable(
+  path: string,
+  node: TreeNode | undefined,
+  { caller }: Client,
+  parts: LocalParts,
+): TreeNode | Code {
   if (node === undefined) return parts.mayAccess(caller, 'read', path) ? Code.noNode : Code.noAuth;
   return mayRead(caller, path, node, parts) ? node : Code.noAuth;
 }
@@ -36,35 +43,46 @@ export const exists: LocalRequest = (reader, writer, client, parts) => {
   return Code.ok;
 };
 
-export const getData: LocalRequest = (reader, writer, client, parts) => {
-  const path = readString(reader);
-  const isWatched = reader.boolean();
-  const node = readable(path, client, parts);
-  if (typeof node === 'number') return node;
+/** A request for the data or the children of a node. */
+interface NodeRead {
+  readonly path: string;
+  readonly isWatched: boolean;
+  readonly node: TreeNode;
+}
+
+type Answer = (read: NodeRead, writer: JuteWriter, client: Client, parts: LocalParts) => void;
+
+const writeData: Answer = ({ path, isWatched, node }, writer, client, parts) => {
   if (isWatched) addWatch(client, path, WatchKind.data, parts);
   const stats = parts.quotas.statsAt(path);
   const shown =
     stats === undefined ? node : { ...node, value: utf8Encode(stats), isValueNull: false };
   writer.buffer(shown.isValueNull ? null : shown.value);
   writeStat(writer, shown);
-  return Code.ok;
 };
 
-const listChildren =
-  (hasStat: boolean): LocalRequest =>
+const writeChildren: Answer = ({ path, isWatched }, writer, client, parts) => {
+  if (isWatched) addWatch(client, path, WatchKind.children, parts);
+  writer.strings(parts.quorum.tree.children(toTree(path))!);
+};
+
+const answeredWith =
+  (answer: Answer): LocalRequest =>
   (reader, writer, client, parts) => {
     const path = readString(reader);
     const isWatched = reader.boolean();
     const node = readable(path, client, parts);
     if (typeof node === 'number') return node;
-    if (isWatched) addWatch(client, path, WatchKind.children, parts);
-    writer.strings(parts.quorum.tree.children(toTree(path))!);
-    if (hasStat) writeStat(writer, node);
+    answer({ path, isWatched, node }, writer, client, parts);
     return Code.ok;
   };
 
-export const getChildren = /*@__PURE__*/ listChildren(false);
-export const getChildren2 = /*@__PURE__*/ listChildren(true);
+export const getData = /*@__PURE__*/ answeredWith(writeData);
+export const getChildren = /*@__PURE__*/ answeredWith(writeChildren);
+export const getChildren2 = /*@__PURE__*/ answeredWith((read, writer, client, parts) => {
+  writeChildren(read, writer, client, parts);
+  writeStat(writer, read.node);
+});
 
 export const getAcl: LocalRequest = (reader, writer, { caller }, parts) => {
   const path = readString(reader);
@@ -95,35 +113,37 @@ export const getEphemerals: LocalRequest = (reader, writer, { sessionId }, { quo
   return Code.ok;
 };
 
-const skipRead: LocalRequest = (reader) => {
-  readString(reader);
-  reader.boolean();
-  return Code.quotaExceeded;
-};
-
 /** All reads see the same state of the tree. Each read has its own result. */
 export const multiRead: LocalRequest = (reader, writer, client, parts) => {
   const start = writer.length;
-  const checked = new Set<unknown>();
+  /** The result of the check of each existing node, by its path. */
+  const checked = new Map<string, TreeNode | Code>();
   let items = 0;
+  const find = (path: string): TreeNode | Code => {
+    const known = checked.get(path);
+    if (known !== undefined) return known;
+    const node = parts.quorum.tree.get(toTree(path));
+    const result = ifReadable(path, node, client, parts);
+    if (node === undefined) return result;
+    items += node.attributes.acl.length * ITEMS_PER_ACL_ENTRY;
+    checked.set(path, result);
+    return result;
+  };
   readMulti(reader, (_, opCode) => {
     if (opCode !== OpCode.getData && opCode !== OpCode.getChildren)
       reader.fail(`the operation ${opCode} cannot be part of a multiRead`);
-    const before = writer.length;
+    const path = readString(reader);
+    const isWatched = reader.boolean();
+    const isOver = writer.length - start > MULTI_READ_BYTES_MAX || items > MULTI_READ_ITEMS_MAX;
+    const node = isOver ? Code.quotaExceeded : find(path);
+    if (typeof node === 'number') {
+      writeMultiHeader(writer, OpCode.error, node);
+      return writer.int(node);
+    }
+    const answer = opCode === OpCode.getData ? writeData : writeChildren;
     writeMultiHeader(writer, opCode, Code.ok);
-    const read = opCode === OpCode.getData ? getData : getChildren;
-    const isOver = before - start > MULTI_READ_BYTES_MAX || items > MULTI_READ_ITEMS_MAX;
-    const node = parts.quorum.tree.get(toTree(peekString(reader)));
-    const code = (isOver ? skipRead : read)(reader, writer, client, parts);
-    if (node !== undefined && read === getChildren) items += node.childCount;
-    // The result of a check is kept, so only the first one counts.
-    if (node !== undefined && !checked.has(node))
-      items += node.attributes.acl.length * ITEMS_PER_ACL_ENTRY;
-    checked.add(node);
-    if (code === Code.ok) return;
-    writer.truncate(before);
-    writeMultiHeader(writer, OpCode.error, code);
-    writer.int(code);
+    answer({ path, isWatched, node }, writer, client, parts);
+    if (opCode === OpCode.getChildren) items += node.childCount;
   });
   writeMultiEnd(writer);
   return Code.ok;

@@ -134,21 +134,27 @@ export class Watches {
 
   /** A watcher gets one event, even if several of its watches match. */
   #trigger(type: EventType, path: string, kinds: number, node: TreeNode, zxid: number): void {
-    const notified = new Set<Watcher>();
+    const notified: Watcher[] = [];
     for (const [watcher, own] of this.#byPath.get(path) ?? []) {
       if ((own & kinds) === 0) continue;
-      notified.add(watcher);
+      notified.push(watcher);
       this.#set(watcher, path, own & ~(kinds & ONE_TIME));
     }
+    let mayRepeat = false;
     if (this.#recursiveCount > 0 && (kinds & WatchKind.recursive) !== 0) {
       for (let above = path; above !== '/';) {
         above = parentOf(above);
-        for (const [watcher, own] of this.#byPath.get(above) ?? [])
-          if ((own & WatchKind.recursive) !== 0) notified.add(watcher);
+        const watchers = this.#byPath.get(above);
+        if (watchers === undefined) continue;
+        mayRepeat ||= notified.length > 0;
+        watchers.forEach((own, watcher) => {
+          if ((own & WatchKind.recursive) !== 0) notified.push(watcher);
+        });
       }
     }
     const event: WatchEvent = { type, path, node, zxid };
-    for (const watcher of notified) watcher.notify(event);
+    // A set for each event would take longer than all the rest.
+    for (const watcher of mayRepeat ? new Set(notified) : notified) watcher.notify(event);
   }
 
   #set(watcher: Watcher, path: string, kinds: number): void {

@@ -24,13 +24,6 @@ export function readString(reader: Reader): string {
   return reader.utf8(Math.max(0, reader.int32()));
 }
 
-export function peekString(reader: Reader): string {
-  const { position } = reader;
-  const text = readString(reader);
-  reader.position = position;
-  return text;
-}
-
 /** Null becomes an empty list. A wrong length allocates nothing: the reader throws when its bytes end. */
 export function readList<Item>(reader: Reader, readItem: (reader: Reader) => Item): Item[] {
   const items: Item[] = [];
