@@ -109,7 +109,7 @@ describe('a write that was erased', () => {
   it('with the author of the event that it has edited is not resent', async () => {
     const site = await start();
     const event = await site.publishAsBob(ROOM);
-    await site.writeAndLeave(site.room.edit(messages, event, 'edited'));
+    await site.writeAndLeave(site.room.edit(messages, { ...event, id: '' }, 'edited'));
     await site.run(site.server().eraseAuthor('bob'));
     expect(await site.comeBackToNewStore()).toEqual(NOT_RESENT);
   });
