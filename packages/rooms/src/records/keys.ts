@@ -35,7 +35,7 @@ export const MUTATION_HEADER = 'odradek.mutation';
 export const MORE_HEADER = 'odradek.more';
 /** What the mutation that ends with this record has returned, as JSON. */
 export const RESULT_HEADER = 'odradek.result';
-/** The mutation has deleted this key before it has set this row, which has a view or children. It has no value. */
+/** A mutation or a synced table has deleted this key before it has set this row, which has a view or children. It has no value. */
 export const ANEW_HEADER = 'odradek.anew';
 /** `ID:POSITION` up to which a bridge has brought the changes of a database to this room and topic. */
 export const SOURCE_HEADER = 'odradek.source';
