@@ -55,12 +55,13 @@ it('the marks of c8828a98 reach the log from each table of the schema', async ()
   await using _ = postgres(pool).bridge(broker);
   await using bus = await connectBus({ brokers: broker.brokers });
   const isAnew = new Map<string, boolean>();
-  for await (const { value, headers } of bus.consume<{ id: string; n: number }>('items', {
+  for await (const { value, headers } of bus.consume('items', {
     from: 'earliest',
   })) {
-    if (value?.n === 1)
+    const row = value as { id: string; n: number } | null;
+    if (row?.n === 1)
       isAnew.set(
-        value.id,
+        row.id,
         headers.some(({ key }) => key === 'odradek.anew'),
       );
     if (isAnew.size === 4) break;
