@@ -4,7 +4,7 @@ import { freePort } from '../support/free-port.ts';
 import { startPostgres, type PostgresServer } from '../support/postgres-server.ts';
 import { until } from '../support/until.ts';
 import { COMMENT, DELETE, REFUSED, RENAME, SENT, create, pause, run } from './reuse-stage.ts';
-import { diary, startStage, tasks, type Stage } from './reuse-stage.ts';
+import { diary, runInDiary, startStage, tasks, type Stage } from './reuse-stage.ts';
 
 const REPLACE = `${DELETE}; ${create('bob')}`;
 const VALUE = "jsonb_build_object('owner', owner, 'title', title, 'x', extra)";
@@ -111,6 +111,72 @@ describe('a pending child', () => {
     stage.startBridge();
     await change;
     expect(await stage.outcomeOf(call)).toMatchObject(REFUSED);
+  });
+});
+
+describe('in two audiences of one table', () => {
+  /** Each shows the tasks of one team in the same room. */
+  async function startWithTwo(team: number): Promise<Stage> {
+    const stage = await start();
+    const roomOf = (shown: number): string => `case when team = ${shown} then 'team/1' end`;
+    await stage.db.syncTable('tasks', { topic: tasks, room: roomOf(1) });
+    await stage.db.syncTable('tasks', { topic: tasks, room: roomOf(2), name: 'second' });
+    await stage.commit('select', `update tasks set team = ${team}`);
+    return stage;
+  }
+
+  it.each([1, 2])('a child is stored if its parent moves from audience %i', async (team) => {
+    const { ann, commit, outcomeOf } = await startWithTwo(team);
+    const call = await ann.mutate(run, COMMENT);
+    await commit('update tasks set team = 3 - team');
+    expect(await outcomeOf(call)).toMatchObject(SENT);
+  });
+
+  it.each([1, 2])('a child is refused if a new parent replaces that of audience %i', async (team) => {
+    const { ann, commit, outcomeOf } = await startWithTwo(team);
+    const call = await ann.mutate(run, COMMENT);
+    await commit(`${DELETE}; insert into tasks values (7, 'bob', null, ${3 - team})`);
+    expect(await outcomeOf(call)).toMatchObject(REFUSED);
+  });
+});
+
+describe('in a table without a primary key', () => {
+  it.each([
+    ['stored if another room gets a row with the key', "insert into tasks values (7, 'bob', null, 2)", SENT],
+    ['refused if its parent is replaced', REPLACE, REFUSED],
+    ['refused after a truncate', `truncate tasks; ${create('bob')}`, REFUSED],
+  ])('a child is %s', async (_, text, outcome) => {
+    const { ann, db, commit, outcomeOf } = await start();
+    await commit('alter table tasks drop constraint tasks_pkey; create index on tasks (id)');
+    await db.syncTable('tasks', { topic: tasks, room: "'team/' || team", key: 'id' });
+    await commit('select');
+    const call = await ann.mutate(run, COMMENT);
+    await commit(text);
+    expect(await outcomeOf(call)).toMatchObject(outcome);
+  });
+});
+
+describe('a row has the author of the call', () => {
+  it('that gives it the key of another row', async () => {
+    const stage = await start();
+    await keyByNumber(stage);
+    await stage.commit("update tasks set title = id");
+    await stage.asBob('update tasks set number = 13 - number');
+    const rows = await stage.broker.room('team/1').read(tasks);
+    expect(rows.map(({ author }) => author)).toEqual(['bob', 'bob']);
+  });
+
+  it.each([
+    ['diary', 'archive'],
+    ['archive', 'diary'],
+  ])('that moves it from %s to %s, which have no view', async (from, to) => {
+    const { db, broker, commit } = await start();
+    await commit('create table archive (id text primary key, year int default 1)');
+    await db.syncTable('archive', { topic: diary, room: "'team/1'" });
+    await commit(`insert into ${from} values ('friday')`);
+    const text = `delete from ${from} where id = 'friday'; insert into ${to} values ('friday')`;
+    await broker.room('team/1').mutate(runInDiary, text, { user: { id: 'bob' } });
+    expect((await broker.room('team/1').get(diary, 'friday'))?.author).toBe('bob');
   });
 });
 

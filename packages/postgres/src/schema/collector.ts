@@ -1,7 +1,7 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
 import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
 import { reasonInSql } from './reasons.ts';
-import { IS_REPLACEMENT, MARKING, REPLACES, isGuarded } from './replacements.ts';
+import { HAS_MOVED, IS_REPLACEMENT, MARKING, REPLACES, WAS_MARKED, isGuarded } from './replacements.ts';
 import { ON_NEWEST_ROWS, ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;
@@ -113,20 +113,27 @@ begin
     delete from odradek.changes where transaction = any(array(select transaction from commits)) and ${isChosen} returning *
   ), merged as (
     select distinct on (3, 2, 1) topic collate "C", room collate "C", key collate "C", value, it.version, it.problem,
-      transaction, sequence, value is not null and bool_or(value is null) over (
-        partition by it.key collate "C", it.room collate "C", topic collate "C" order by value is null, sequence desc
-        rows between unbounded preceding and unbounded following
-      ) as replaces
+      transaction, sequence, (source).id as audience,
+      is_guarded and value is not null and bool_or(value is null) over place as was_vacated,
+      min(transaction::text) over place = max(transaction::text) over place as has_one_writer
     from (
-      select audiences as source, topic, array(select tag from unnest(tags) as tag where finders ? tag::text) as own
+      select audiences as source, topic, array(select tag from unnest(tags) as tag where finders ? tag::text) as own,
+        ${isGuarded('audiences')} as is_guarded
       from odradek.audiences where problem is null and finders ?| tags::text[] offset 0
     ) as affected, lateral odradek.changed_rows(source, own, skips_locked) as it
+    window place as (
+      partition by it.key collate "C", it.room collate "C", topic collate "C" order by value is null, sequence desc
+      rows between unbounded preceding and unbounded following
+    )
     order by 3, 2, 1, value is null, sequence desc
   ), of_tables as (
     -- The user of a call counts as the maker of the new row, so a call that has only changed it afterwards must not get it.
     select topic, room, key, value, version, problem, case
-      when replaces and (replacers ->> odradek.place(topic, room, key)::text) is distinct from transaction::text then '0' else transaction
-    end as transaction, sequence, replaces from merged
+      when not replaces or replacers ->> odradek.place(topic, room, key)::text = transaction::text then transaction
+      when has_one_writer and not ${WAS_MARKED} then transaction
+      else '0'
+    end as transaction, sequence, replaces
+    from (select *, case when was_vacated then not ${HAS_MOVED} else false end as replaces from merged as it offset 0) as it
   ), collected as (
     select it.*, coalesce(commits.sequence, it.sequence) as turn from (
       select *, null::bigint as id, null::text as author, null::json as call from of_tables

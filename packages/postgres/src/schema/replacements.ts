@@ -31,6 +31,24 @@ export const IS_REPLACEMENT: string = `it.is_new and it.value is not null and (
   from odradek.shown as former join odradek.audiences as owner on owner.id = former.audience
   where former.place = odradek.place(source.topic, it.room, it.key))`;
 
+/** An SQL condition on `it`, a row of a round. Like `IS_REPLACEMENT`, it sees `odradek.shown` as it was before. */
+export const WAS_MARKED: string = `exists (
+  select from odradek.shown as former where former.place = odradek.place(it.topic, it.room, it.key) and former.digest = ${GONE})`;
+
+/** The same kind of condition: the row that has left this place in another audience is the one that has it in `it.audience`. */
+export const HAS_MOVED: string = `exists (
+  select from (
+    select taker, former.id collate "default" from odradek.shown as former, odradek.audiences as owner, odradek.audiences as taker
+    where former.place = odradek.place(it.topic, it.room, it.key) and former.digest <> ${GONE}
+      and owner.id = former.audience and taker.id = it.audience and owner.id <> taker.id
+      and owner.relation = taker.relation and owner.options -> 'identity' = taker.options -> 'identity'
+    offset 0
+  ) as candidate, lateral odradek.evaluate(candidate.taker, array[candidate.id]) as taken
+  where taken.room = it.room and taken.key = it.key)`;
+
+/** A condition on a row of `odradek.audiences`. Only the lister of a table without a key has to merge rows (tables/identity.ts). */
+const HAS_UNIQUE_IDS = "strpos(lister, '(select distinct ') = 0";
+
 /** The finder of a table that reads its own rows has further parts, which lead to the readers (tables/finders.ts). */
 const DIRECT_FINDER = `split_part((finders ->> tag::text) || ' union all ', ' as notes union all ', 1) || ' as notes'`;
 
@@ -45,7 +63,10 @@ export const MARKING: string = `
   begin
     for marked in
       select guarded.*, grouped.* from (
-        select audiences as source, audiences.id as audience, tag, ${DIRECT_FINDER} as finder
+        select audiences as source, audiences.id as audience, tag, ${DIRECT_FINDER} as finder,
+          -- Without a key, rows in other rooms can have the same id. So it takes a deletion and an insert.
+          case when ${HAS_UNIQUE_IDS} then 1
+            when exists (select from odradek.new_notes() as it where it.tag = own.tag and columns = '') then 1 else 2 end as notes_min
         from odradek.audiences, jsonb_to_recordset(options -> 'sources') as own (name text, tag integer)
         where own.name = options ->> 'table' and tag = any(tags) and finders ->> tag::text is not null and ${isGuarded('audiences')}
         offset 0
@@ -60,7 +81,8 @@ export const MARKING: string = `
       begin
         with hit as materialized (
           select former.*, note from (
-            select id collate "C", max(note) as note from odradek.find(marked.source, marked.finder, marked.notes) group by 1
+            select id collate "C", max(note) as note from odradek.find(marked.source, marked.finder, marked.notes)
+            group by 1 having count(*) >= marked.notes_min
           ) as asked, lateral (
             select ctid as tuple, place from odradek.shown where audience = marked.audience and shown.id = asked.id offset 0
           ) as former

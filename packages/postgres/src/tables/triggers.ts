@@ -87,7 +87,8 @@ with fields as (
 ), routines as (
   select oid as routine, substr(proname, 6) as suffix, prosrc, pg_has_role(proowner, 'usage') as is_own from ${ROUTINES}
 ), tables as materialized (
-  select tag, root, routine, prosrc, is_own, format($body$${BODY}$body$, tag, olds, news, same, pieces, old_id, new_id) as body, needs_settings, lacks_field
+  select tag, root, routine, prosrc, is_own, format($body$${BODY}$body$, tag, olds, news, same, pieces, old_id, new_id) as body, needs_settings, lacks_field,
+    strpos(prosrc, format('json_build_object(%s)', news)) > 0 as has_same_fields
   from (select distinct tag, ${oidOf('source.name')} as root from odradek.audiences as audience, ${SOURCES}) as it
   left join routines on suffix = tag::text, lateral (
     select string_agg(format('%L, old.%s', key, read), ', ' order by key collate "C") as olds,
@@ -118,7 +119,7 @@ select 1 as step, tag, routine is null or lacks_field is true as is_urgent, form
   tag, case when needs_settings then ${literal(FIXED_SETTINGS.map((it) => `set ${it}`).join(' '))} end, body
 ) as statement, is_earlier as is_renewal
 -- The body of earlier versions misses no change. Only its owner can replace it.
-from tables, coalesce(${IS_EARLIER_BODY} and lacks_field is not true, false) as is_earlier
+from tables, coalesce(${IS_EARLIER_BODY} and has_same_fields, false) as is_earlier
 where prosrc is distinct from body and (is_own or not is_earlier)
 union all
 -- Transactions that have noted too few columns must end before the reconciliation begins.
