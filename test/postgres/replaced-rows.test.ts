@@ -132,17 +132,24 @@ describe('in two audiences of one table', () => {
     expect(await outcomeOf(call)).toMatchObject(SENT);
   });
 
-  it.each([1, 2])('a child is refused if a new parent replaces that of audience %i', async (team) => {
-    const { ann, commit, outcomeOf } = await startWithTwo(team);
-    const call = await ann.mutate(run, COMMENT);
-    await commit(`${DELETE}; insert into tasks values (7, 'bob', null, ${3 - team})`);
-    expect(await outcomeOf(call)).toMatchObject(REFUSED);
-  });
+  it.each([1, 2])(
+    'a child is refused if a new parent replaces that of audience %i',
+    async (team) => {
+      const { ann, commit, outcomeOf } = await startWithTwo(team);
+      const call = await ann.mutate(run, COMMENT);
+      await commit(`${DELETE}; insert into tasks values (7, 'bob', null, ${3 - team})`);
+      expect(await outcomeOf(call)).toMatchObject(REFUSED);
+    },
+  );
 });
 
 describe('in a table without a primary key', () => {
   it.each([
-    ['stored if another room gets a row with the key', "insert into tasks values (7, 'bob', null, 2)", SENT],
+    [
+      'stored if another room gets a row with the key',
+      "insert into tasks values (7, 'bob', null, 2)",
+      SENT,
+    ],
     ['refused if its parent is replaced', REPLACE, REFUSED],
     ['refused after a truncate', `truncate tasks; ${create('bob')}`, REFUSED],
   ])('a child is %s', async (_, text, outcome) => {
@@ -160,7 +167,7 @@ describe('a row has the author of the call', () => {
   it('that gives it the key of another row', async () => {
     const stage = await start();
     await keyByNumber(stage);
-    await stage.commit("update tasks set title = id");
+    await stage.commit('update tasks set title = id');
     await stage.asBob('update tasks set number = 13 - number');
     const rows = await stage.broker.room('team/1').read(tasks);
     expect(rows.map(({ author }) => author)).toEqual(['bob', 'bob']);
@@ -196,11 +203,14 @@ describe('after an outage of the bridge', () => {
     expect(await stage.bobSeesSecret()).toBe(false);
   });
 
-  it('a child is refused although new options have dropped the collected row', async () => {
+  it.each([
+    ['row', [REPLACE, COLLECT]],
+    ['deletion', [DELETE, COLLECT, create('bob'), COLLECT]],
+  ])('a child is refused although new options have dropped the collected %s', async (_, texts) => {
     const stage = await start();
     const call = await stage.ann.mutate(run, COMMENT);
     await stage.stopBridge();
-    for (const it of [REPLACE, COLLECT]) await stage.pool.query(it);
+    for (const it of texts) await stage.pool.query(it);
     const value = "jsonb_build_object('owner', owner)";
     await stage.db.syncTable('tasks', { topic: tasks, room: "'team/' || team", value });
     stage.startBridge();

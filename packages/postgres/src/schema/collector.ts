@@ -1,7 +1,14 @@
 /** The functions that turn what has committed since the last snapshot into the outbox. */
 import { COLLECTOR_ROW, cursorsOfTopic, updatingCollector } from './newest.ts';
 import { reasonInSql } from './reasons.ts';
-import { HAS_MOVED, IS_REPLACEMENT, MARKING, REPLACES, WAS_MARKED, isGuarded } from './replacements.ts';
+import {
+  HAS_MOVED,
+  IS_REPLACEMENT,
+  MARKING,
+  REPLACES,
+  WAS_MARKED,
+  isGuarded,
+} from './replacements.ts';
 import { ON_NEWEST_ROWS, ON_OWN_TABLES } from './settings.ts';
 
 const NOTES_AT_ONCE = 20_000;

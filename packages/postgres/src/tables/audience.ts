@@ -67,12 +67,13 @@ export async function readAudience(
 
 /**
  * Rows that wait in the outbox may show what the new options hide. The reconciliation that follows writes them again, and
- * learns from `odradek.shown` which of them were replacements.
+ * learns from `odradek.shown` which places have had a replacement or a deletion that some log lacks.
  */
 export const droppingRowsOf = (topic: string): string => `
-  with dropped as (delete from odradek.outbox where topic = ${literal(topic)} and is_of_table returning room, key, change)
-  update odradek.shown set digest = ${GONE}
-  where place = any(array(select odradek.place(${literal(topic)}, room, key) from dropped where change = ${REPLACES}))`;
+  with dropped as (delete from odradek.outbox where topic = ${literal(topic)} and is_of_table returning *)
+  update odradek.shown set digest = ${GONE} where place = any(array(
+    select odradek.place(topic, room, key) from dropped where (change = ${REPLACES} or value is null)
+      and position > (select min(position) from odradek.cursors where topic = ${literal(topic)} and keeps = 'all')))`;
 
 /** An SQL condition: `droppingRowsOf` would take a change that a log has yet to get. */
 export const hasUndeliveredRows = (topic: string, condition = 'true'): string => `exists (
