@@ -24,6 +24,7 @@ function start(count: number, isOwn: (offset: number) => boolean, logStart = 0) 
         return { rows, isAll: offset >= 2 * count };
       },
     },
+    writes: { following: () => [] },
     versions: (_: string, [key]: string[], visit: (offset: number) => void) => visit(Number(key)),
   };
   const partition = {
