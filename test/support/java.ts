@@ -12,7 +12,7 @@ import { run, type Finished } from './run.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const POM = join(ROOT, 'test/java/pom.xml');
-const JAVA_VERSION_MIN = 17;
+const JAVA_VERSION_MIN = 25;
 const FETCH_TIMEOUT_MS = 300_000;
 /**
  * The start of the JVM takes most of the time of a tool. These flags make it shorter: one compiler, a serial collector,
@@ -23,6 +23,9 @@ const JAVA_FLAGS = [
   '-XX:TieredStopAtLevel=1',
   '-XX:+UseSerialGC',
   '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
+  // Kafka's jars need both. Without these, Java warns on stderr, where the tests look for the tools' errors.
+  '--enable-native-access=ALL-UNNAMED',
+  '--sun-misc-unsafe-memory-access=allow',
 ];
 
 export interface Kafka {
@@ -51,9 +54,7 @@ export const findKafka = async (): Promise<Kafka> => {
   const version = kafkaVersion();
   const jars = join(ROOT, '.cache', `kafka-${version}`);
   if (javaVersion() < JAVA_VERSION_MIN) {
-    throw without(
-      `install Java ${JAVA_VERSION_MIN} or newer, for example Debian's package default-jre-headless`,
-    );
+    throw without(`install Java ${JAVA_VERSION_MIN} or newer`);
   }
   if (!existsSync(jars)) {
     const problem = await fetchJars(POM, jars);
